@@ -30,6 +30,7 @@ pub(super) fn parts_of(op: &Op) -> Vec<(AssetId, u64)> {
     match op {
         Op::CommitBlocks(op) => vec![op.segment.as_part()],
         Op::ExtendAsset(op) => op.parts.iter().map(|part| (op.asset, *part)).collect(),
+        Op::RestoreAsset(op) => op.row.parts.iter().map(|part| (op.asset, *part)).collect(),
         Op::ProcessedAsset(op) => op
             .parts
             .iter()
@@ -51,7 +52,7 @@ pub(super) fn inspect(run: &LogRun) -> Result<Contents, BackupStoreError> {
                     let point = SplitPoint { index, time: batch.stamp.0, parent: run.shard, at: op.split.at };
                     contents.commits.push((op.split, point));
                 }
-                op @ (Op::CommitBlocks(_) | Op::ExtendAsset(_) | Op::ProcessedAsset(_)) => {
+                op @ (Op::CommitBlocks(_) | Op::ExtendAsset(_) | Op::ProcessedAsset(_) | Op::RestoreAsset(_)) => {
                     contents.references.entry(index).or_default().push(op);
                 }
                 _ => {}

@@ -156,7 +156,7 @@ fn apply_entries(step: &mut Step<'_>, op: &FollowLog, followed: &mut Followed) -
     };
     let (version, outputs) = (step.shard.version, Outputs { replies: false, ..step.outputs });
     let (mut index, mut split, mut results) = (followed.applied, None, Vec::new());
-    let mut rows = Overlay::new(&step.rows);
+    let (mut rows, mut restored) = (Overlay::new(&step.rows), BTreeSet::new());
     followed.with_row(&mut rows, |rows| {
         for batch in op.batches.iter().skip(usize::try_from(known).unwrap_or(usize::MAX)) {
             index += 1;
@@ -170,6 +170,11 @@ fn apply_entries(step: &mut Step<'_>, op: &FollowLog, followed: &mut Followed) -
             let Ok(batch) = CommandBatch::decode_from(batch.clone()) else {
                 return refuse(ErrorCode::InvalidRequest, &format!("log entry {index} is not a command batch"));
             };
+            for command in &batch.commands {
+                if let Op::RestoreAsset(restore) = &command.op {
+                    restored.insert(restore.asset);
+                }
+            }
             let applied = apply_for(rows, LogIndex(index), &batch, outputs)?;
             split = applied.split;
             results.push(applied);
@@ -183,6 +188,14 @@ fn apply_entries(step: &mut Step<'_>, op: &FollowLog, followed: &mut Followed) -
     let writes = rows.into_writes();
     note_files(&step.rows, &writes, &mut followed.files)?;
     step.rows.absorb(writes);
+    // The bytes of a restored file follow its row. The primary then repeats the command, which changes no part.
+    for file in restored {
+        for part in stored_parts(step.get(&AssetKey { asset: file })?) {
+            followed.files.push(FileChange { file, part, is_deleted: false });
+        }
+    }
+    followed.files.sort_unstable();
+    followed.files.dedup();
     for applied in results {
         step.omitted.messages += applied.omitted.messages;
         step.omitted.receipts += applied.omitted.receipts;
@@ -193,18 +206,21 @@ fn apply_entries(step: &mut Step<'_>, op: &FollowLog, followed: &mut Followed) -
     Ok(())
 }
 
+fn stored_parts(asset: Option<Asset>) -> BTreeSet<u64> {
+    asset.filter(|asset| !asset.is_over).into_iter().flat_map(|asset| asset.parts).collect()
+}
+
 /// Adds the changes of file storage that `writes` imply. A later change of a part replaces an earlier one.
 fn note_files(before: &dyn Tables, writes: &Writes, files: &mut Vec<FileChange>) -> Result<(), TableError> {
     let family = |tag: u8| writes.range([tag]..[tag + 1]);
     let mut changes: BTreeMap<(AssetId, u64), bool> =
         files.iter().map(|change| ((change.file, change.part), change.is_deleted)).collect();
-    let parts = |asset: Option<Asset>| -> BTreeSet<u64> {
-        asset.filter(|asset| !asset.is_over).into_iter().flat_map(|asset| asset.parts).collect()
-    };
     for (key, value) in family(AssetKey::TAG) {
         let key = AssetKey::decode(key)?;
-        let (old, new) =
-            (parts(rows::get(before, &key)?), parts(value.clone().map(rows::decode::<AssetKey>).transpose()?));
+        let (old, new) = (
+            stored_parts(rows::get(before, &key)?),
+            stored_parts(value.clone().map(rows::decode::<AssetKey>).transpose()?),
+        );
         changes.extend(old.symmetric_difference(&new).map(|part| ((key.asset, *part), old.contains(part))));
     }
     for (key, _) in family(ColdReferenceKey::TAG).filter(|(_, value)| value.is_some()) {

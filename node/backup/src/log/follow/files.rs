@@ -1,6 +1,6 @@
 //! The changes of a standby's file storage that the followed entries require.
 //!
-//! Owns: copying a shipped part, deleting one, and how long a part is waited for.
+//! Owns: copying a shipped part, and deleting one.
 //! Must not know: which rows reference a part.
 //! Invariants: a shard remembers a change until it is made. Files are left to the primary if it uses the same file storage, whereas
 //! each cluster has its own segments of cold history.
@@ -14,9 +14,6 @@ use messenger_proto::cold::SegmentId;
 use messenger_proto::standby::{FileChange, FollowLog, FollowedShard};
 use messenger_storage::cold::referenced_bytes;
 use messenger_storage::media::Media;
-
-/// The age of a file up to which its parts are waited for. The node that announced them may have been lost.
-const AWAITED_MS: u64 = 24 * 60 * 60 * 1_000;
 
 impl Round<'_> {
     /// Makes the changes that a shard lists, except for parts that the primary has yet to ship.
@@ -80,8 +77,7 @@ impl Round<'_> {
             return Ok(Some(change));
         }
         // The progress was read before the part, so a part that it no longer announces will not arrive.
-        let is_recent = file.created_at().0.saturating_add(AWAITED_MS) > self.standby.complete_until().0;
-        if is_recent && self.shipped.pending_parts.contains(&(file.0, part)) {
+        if self.shipped.pending_parts.contains(&(file.0, part)) {
             return Ok(None);
         }
         if self.shipped.files || SegmentId::of_part(file, part).is_some() {

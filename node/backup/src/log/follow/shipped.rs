@@ -19,6 +19,8 @@ use std::time::Duration;
 
 /// How long an unavailable location delays an operator's request.
 const RESPOND_WITHIN: Duration = Duration::from_secs(4);
+/// How long a node's pending parts are waited for after its last shipment. The node may have been lost.
+const AWAITED_MS: u64 = 24 * 60 * 60 * 1_000;
 
 pub(super) fn origin(standby: &StandbyState) -> Origin {
     Origin { cluster: standby.cluster, incarnation: standby.incarnation }
@@ -28,9 +30,20 @@ fn unreadable(error: &object_store::Error) -> BackupStoreError {
     BackupStoreError::Unusable(format!("cannot read the timeline records of the backup location: {error}"))
 }
 
+/// Drops the pending parts of a node that has shipped nothing for a long time before `cut`.
+fn expire_pending(node: &mut Progress, cut: Millis) {
+    if node.shards.values().flatten().all(|span| span.through.saturating_add(AWAITED_MS) <= cut.0) {
+        node.pending_parts.clear();
+    }
+}
+
 /// The timeline of the standby's backup, and its progress.
 async fn read(store: &BackupStore, standby: &StandbyState) -> Result<(u64, Progress), BackupStoreError> {
-    let timelines = Records::read(store, origin(standby), None).await?.timelines();
+    let mut records = Records::read(store, origin(standby), None).await?;
+    for node in records.intact.values_mut() {
+        expire_pending(node, standby.complete_until());
+    }
+    let timelines = records.timelines();
     Ok(timelines.into_iter().rfind(|(began_at, _)| *began_at <= standby.base_began_at.0).unwrap_or_default())
 }
 
@@ -149,6 +162,15 @@ mod tests {
         assert_eq!(cutoff(&progress, &[5, 5]), Millis(300));
         progress.add(2, Span { after: 10, last: 15, through: 700 });
         assert_eq!([cutoff(&progress, &[5, 5]), cutoff(&progress, &[12, 9, 10])], [Millis(700); 2]);
+    }
+
+    #[test]
+    fn the_parts_of_a_lost_node_are_awaited_for_a_day() {
+        let mut node = Progress { pending_parts: vec![(7, 1)], ..shipped(&[(0, 0, 9, 100), (1, 0, 9, 800)]) };
+        expire_pending(&mut node, Millis(799 + AWAITED_MS));
+        assert_eq!(node.pending_parts, [(7, 1)]);
+        expire_pending(&mut node, Millis(800 + AWAITED_MS));
+        assert!(node.pending_parts.is_empty());
     }
 
     #[test]

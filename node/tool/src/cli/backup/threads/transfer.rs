@@ -146,10 +146,13 @@ impl Transfer<'_> {
             for id in ids {
                 files.extend(self.saved.file(*id).await?);
             }
-            let kept = self.destination.send(thread, false, ThreadRestoreStep::Files(FilesStep { files })).await?.files;
+            let step = ThreadRestoreStep::Files(FilesStep { files });
+            let kept = self.destination.send(thread, false, step.clone()).await?.files;
             stored.extend(kept.iter().map(|file| file.id).filter(|id| ids.contains(id)));
             let files: Vec<BackupFile> = kept.into_iter().filter_map(|it| BackupFile::of(it.id, *it.asset)).collect();
             Box::pin(self.restorer.referenced(&files)).await?;
+            // The continuous backup copies a file when it ships this command, and the first one preceded the bytes.
+            self.destination.send(thread, false, step).await?;
         }
         Ok(stored)
     }
