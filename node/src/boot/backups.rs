@@ -60,7 +60,9 @@ pub(super) fn ship_audit_log(config: &Config, node: &Node) -> Option<AuditShippi
 
 /// Keeps a copy of the signing secrets in the continuous backup, for a standby. It runs until its handle is dropped.
 pub(super) fn escrow(config: &Config, node: &Node, accounts: Option<Accounts>) -> Option<AbortOnDropHandle<()>> {
-    let accounts = accounts.filter(|_| config.backup.as_ref().is_some_and(BackupConfig::is_continuous))?;
+    if !config.backup.as_ref().is_some_and(BackupConfig::is_continuous) {
+        return None;
+    }
     let follow = crate::control::escrow::follow(node.host.clone(), node.router.clone(), accounts);
     Some(AbortOnDropHandle::new(messenger_erased::spawn(follow)))
 }

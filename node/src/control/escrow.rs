@@ -1,8 +1,9 @@
-//! The copy of the signing secrets that a standby needs to keep users signed in.
+//! The copy of the signing secrets that a standby needs to keep users signed in, and of the setting for automatic splits.
 //!
 //! Owns: when the meta group's leader stores it.
 //! Must not know: how it is encrypted.
 
+use messenger_identity::accounts::two_factor::encryption::TotpKeys;
 use messenger_identity::accounts::{Accounts, escrow_secrets};
 use messenger_proto::feature::Feature;
 use messenger_raft::group::host::Host;
@@ -14,8 +15,8 @@ use tokio::time::{Instant, sleep};
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 const STORE_WITHIN: Duration = Duration::from_secs(5);
 
-/// Stores the copy whenever the secrets or the encryption keys change. Runs until its task is aborted.
-pub(crate) async fn follow(host: Host, router: Router, accounts: Accounts) {
+/// Stores the copy whenever the secrets, the encryption keys or the setting change. Runs until its task is aborted.
+pub(crate) async fn follow(host: Host, router: Router, accounts: Option<Accounts>) {
     let mut stored = None;
     loop {
         sleep(CHECK_EVERY).await;
@@ -25,9 +26,10 @@ pub(crate) async fn follow(host: Host, router: Router, accounts: Accounts) {
             stored = None;
             continue;
         }
-        let current = Some((record.signing_secrets.clone(), accounts.totp_keys().ids()));
+        let keys = accounts.as_ref().map(Accounts::totp_keys);
+        let current = Some((record.signing_secrets.clone(), keys.map(TotpKeys::ids), record.auto_split));
         if stored != current {
-            match escrow_secrets(&router, accounts.totp_keys(), &record, Instant::now() + STORE_WITHIN).await {
+            match escrow_secrets(&router, keys, &record, Instant::now() + STORE_WITHIN).await {
                 Ok(()) => stored = current,
                 Err(refusal) => {
                     tracing::debug!(%refusal, "failed to store the signing secrets for a standby; retrying");

@@ -104,6 +104,8 @@ crate::wire_struct! {
         1 => signing_secrets: Vec<SigningSecret>,
         /// Also confirms the timeline.
         2 => confirms: bool,
+        /// The primary split shards automatically.
+        3 => auto_split: bool,
     }
 }
 
@@ -180,6 +182,8 @@ crate::wire_struct! {
         3 => key_id: u64,
         /// The encrypted [`SigningSecretList`].
         4 => ciphertext: Bytes,
+        /// [`ClusterState::auto_split`], which a promotion also adopts.
+        5 => auto_split: bool,
     }
 }
 

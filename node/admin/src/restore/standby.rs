@@ -27,7 +27,9 @@ use messenger_identity::accounts::escrowed_secrets;
 use messenger_proto::error::ErrorCode;
 use messenger_proto::feature::Feature;
 use messenger_proto::meta::{ClusterState, MetaCommand};
-use messenger_proto::standby::{BeginPromotion, EndPromotion, PromoteShard, SealShard, SetDemoted, StandbyState};
+use messenger_proto::standby::{
+    BeginPromotion, EndPromotion, EscrowedSecretsQuery, PromoteShard, SealShard, SetDemoted, StandbyState,
+};
 use messenger_proto::timeline::TimelineId;
 use messenger_storage::cold;
 use std::sync::Arc;
@@ -142,7 +144,8 @@ async fn finish(
             warnings.push("users must sign in again, because this node lacks the primary's encryption key".into());
         }
     }
-    let end = MetaCommand::EndPromotion(EndPromotion { signing_secrets, confirms });
+    let auto_split = router.ask(EscrowedSecretsQuery {}, deadline).await?.auto_split;
+    let end = MetaCommand::EndPromotion(EndPromotion { signing_secrets, confirms, auto_split });
     context.meta.decide(end, AdminContext::deadline()).await?;
     Ok(warnings)
 }

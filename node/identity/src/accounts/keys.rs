@@ -34,18 +34,23 @@ pub fn new_secret() -> SecretBytes {
     SecretBytes(Bytes::copy_from_slice(&rand::random::<[u8; 32]>()))
 }
 
-/// Stores an encrypted copy of the record's signing secrets in a shard, from which a standby receives it.
+/// Stores an encrypted copy of the record's signing secrets in a shard, from which a standby receives it with the setting
+/// for automatic splits. A cluster without accounts has no `keys`, and stores only that setting.
 ///
 /// # Errors
 /// The shard's refusal.
 pub async fn escrow_secrets(
     router: &Router,
-    keys: &TotpKeys,
+    keys: Option<&TotpKeys>,
     record: &ClusterState,
     deadline: Instant,
 ) -> Result<(), Refusal> {
-    let encrypted = keys.escrow(&record.signing_secrets);
-    let escrow = EscrowedSecrets { timeline: record.timeline().began_at, epoch: record.epoch, ..encrypted };
+    let auto_split = record.auto_split;
+    if keys.is_none() && router.ask(EscrowedSecretsQuery {}, deadline).await?.auto_split == auto_split {
+        return Ok(());
+    }
+    let encrypted = keys.map(|keys| keys.escrow(&record.signing_secrets)).unwrap_or_default();
+    let escrow = EscrowedSecrets { timeline: record.timeline().began_at, epoch: record.epoch, auto_split, ..encrypted };
     router.run(CommandHeader::INTERNAL, EscrowSecrets { escrow }, deadline).await.map(drop)
 }
 

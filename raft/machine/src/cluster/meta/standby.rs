@@ -75,6 +75,7 @@ pub(super) fn end_promotion(step: &mut Step<'_>, op: &EndPromotion) -> Result<Re
     }
     let Some(restore) = state.restore.take() else { return Ok(replayed()) };
     (state.restored, state.restore_unconfirmed) = (restore.backup, !op.confirms);
+    state.auto_split |= op.auto_split;
     if !op.signing_secrets.is_empty() {
         state.signing_secrets.clone_from(&op.signing_secrets);
     }

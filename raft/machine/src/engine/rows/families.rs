@@ -238,7 +238,7 @@ families! {
     moderation::account_invite::AccountInviteKey => Prefix, // one per account invite, up to 500 per admin
     moderation::custom_emoji::CustomEmojiKey => Prefix, // one per custom emoji, up to 500, all in one slot
     moderation::emoji_image::EmojiImageKey => Prefix, // one per custom emoji
-    cluster::escrowed_secrets::EscrowedSecretsKey => Prefix, // one in a cluster with a continuous backup and accounts
+    cluster::escrowed_secrets::EscrowedSecretsKey => Prefix, // one in a cluster with a continuous backup
     cluster::storage_inventory::StorageInventoryKey => Prefix, // one in the cluster, after a backup or a failed read
     messages::saved_message::SavedMessageKey => Prefix, // one per saved message, up to 1,000 per user
     messages::reminder::ReminderKey => Prefix, // one per reminder, up to 200 per user

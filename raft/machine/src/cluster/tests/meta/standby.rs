@@ -37,7 +37,11 @@ fn a_standby_is_promoted_only_between_rounds_and_then_begins_none() {
     let begin =
         MetaCommand::BeginPromotion(BeginPromotion { timeline: TimelineId([4; 16]), allows_inconsistency: false });
     let signing_secrets = vec![SigningSecret::new(5, Millis(1), SecretBytes(vec![7; 32].into()))];
-    let end = MetaCommand::EndPromotion(EndPromotion { signing_secrets: signing_secrets.clone(), confirms: true });
+    let end = MetaCommand::EndPromotion(EndPromotion {
+        signing_secrets: signing_secrets.clone(),
+        confirms: true,
+        auto_split: true,
+    });
     for (step, (command, is_accepted)) in [
         (report(15, 15), true),
         (begin.clone(), false),
@@ -64,6 +68,7 @@ fn a_standby_is_promoted_only_between_rounds_and_then_begins_none() {
     assert_eq!((timeline.branched_at, timeline.began_at), (Millis(30), Millis(31)));
     assert!(state.standby().is_none() && !state.is_unconfirmed());
     assert_eq!(state.signing_secrets, signing_secrets);
+    assert!(state.auto_split);
 }
 
 #[test]
