@@ -69,6 +69,12 @@ impl Progress {
         self.spans(shard).last().map(|span| span.through)
     }
 
+    /// The sum of the last indexes of some shards, which grows whenever one of them ships an entry.
+    pub(super) fn sum_of_last(&self, includes: impl Fn(u32) -> bool) -> u64 {
+        let included = self.shards.iter().filter(|(shard, _)| includes(**shard));
+        included.filter_map(|(_, spans)| spans.last()).fold(0, |sum, span| sum.wrapping_add(span.last))
+    }
+
     pub(super) fn add(&mut self, shard: u32, span: Span) {
         let spans = self.shards.entry(shard).or_default();
         spans.push(span);

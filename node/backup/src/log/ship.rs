@@ -78,6 +78,8 @@ struct State {
     /// The last shipped entry of each shard, if the last shipment succeeded and left no part to copy.
     shipped: Option<BTreeMap<u32, u64>>,
     rounds: IdleRounds,
+    /// The sum of the last shipped indexes of the shards that only this node's peers have.
+    others: u64,
 }
 
 /// A shipment that is being assembled.
@@ -206,6 +208,11 @@ impl Shipper {
         let (timeline, evidence) = (evidence.timeline, state.evidence.insert(evidence));
         let (known, stored) =
             (records.timelines().remove(&timeline).unwrap_or_default(), records.intact.get(&(timeline, node)));
+        // The least recent shard limits a restore and a standby, so an idle node does not slow down while its peers ship changes.
+        let others = known.sum_of_last(|shard| shards.iter().all(|(_, (own, _))| *own != shard));
+        if std::mem::replace(&mut state.others, others) != others {
+            state.rounds = IdleRounds::default();
+        }
         // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
         shards.sort_by_key(|(_, (shard, _))| known.through(*shard));
         let (mut draft, mut own) =
