@@ -53,6 +53,15 @@ pub struct Shipment {
 }
 
 impl State {
+    /// Ends the slowdown if peers have shipped entries of other shards, because the least recent shard determines a standby's lag.
+    fn note_peers(&mut self, records: &Records, shards: &[(u32, &dyn ShardLog)]) {
+        let is_other = |shard: u32| shards.iter().all(|(own, _)| *own != shard);
+        let others = records.intact.values().fold(0_u64, |sum, peer| sum.wrapping_add(peer.sum_of_last(is_other)));
+        if std::mem::replace(&mut self.others, others) != others {
+            self.rounds = IdleRounds::default();
+        }
+    }
+
     /// The evidence that applies to the cluster's timeline.
     fn evidence_for(&self, record: &ClusterState) -> Evidence {
         let (known, began_at) = (self.evidence.clone().unwrap_or_default(), record.timeline().began_at.0);
@@ -194,6 +203,7 @@ impl Shipper {
         state: &mut State,
     ) -> Result<Shipment, BackupStoreError> {
         let (origin, node, Millis(now)) = (Origin::of(record), self.node.0, self.clock.agreed());
+        state.note_peers(records, &shards);
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
         let mut shards: Vec<_> = join_all(confirmations).await.into_iter().zip(shards).collect();
         let mut evidence = state.evidence_for(record);
@@ -208,11 +218,6 @@ impl Shipper {
         let (timeline, evidence) = (evidence.timeline, state.evidence.insert(evidence));
         let (known, stored) =
             (records.timelines().remove(&timeline).unwrap_or_default(), records.intact.get(&(timeline, node)));
-        // The least recent shard limits a restore and a standby, so an idle node does not slow down while its peers ship changes.
-        let others = known.sum_of_last(|shard| shards.iter().all(|(_, (own, _))| *own != shard));
-        if std::mem::replace(&mut state.others, others) != others {
-            state.rounds = IdleRounds::default();
-        }
         // The shard that is furthest behind goes first, so that a busy one cannot fill every segment.
         shards.sort_by_key(|(_, (shard, _))| known.through(*shard));
         let (mut draft, mut own) =
