@@ -53,6 +53,15 @@ pub struct Shipment {
 }
 
 impl State {
+    /// Ends the slowdown if peers have shipped entries of other shards, because the least recent shard determines a standby's lag.
+    fn note_peers(&mut self, records: &Records, shards: &[(u32, &dyn ShardLog)]) {
+        let is_other = |shard: u32| shards.iter().all(|(own, _)| *own != shard);
+        let others = records.intact.values().fold(0_u64, |sum, peer| sum.wrapping_add(peer.sum_of_last(is_other)));
+        if std::mem::replace(&mut self.others, others) != others {
+            self.rounds = IdleRounds::default();
+        }
+    }
+
     /// The evidence that applies to the cluster's timeline.
     fn evidence_for(&self, record: &ClusterState) -> Evidence {
         let (known, began_at) = (self.evidence.clone().unwrap_or_default(), record.timeline().began_at.0);
@@ -90,6 +99,8 @@ struct State {
     /// The last shipped entry of each shard, if the last shipment succeeded and left no part to copy.
     shipped: Option<BTreeMap<u32, u64>>,
     rounds: IdleRounds,
+    /// The sum of the last shipped indexes of the shards that only this node's peers have.
+    others: u64,
 }
 
 /// A shipment that is being assembled.
@@ -209,6 +220,7 @@ impl Shipper {
         state: &mut State,
     ) -> Result<Shipment, BackupStoreError> {
         let (origin, node, Millis(now)) = (Origin::of(record), self.node.0, self.clock.agreed());
+        state.note_peers(records, &shards);
         let confirmations: Vec<_> = shards.iter().map(|(_, replica)| replica.is_current()).collect();
         let mut shards: Vec<_> = join_all(confirmations).await.into_iter().zip(shards).collect();
         let mut evidence = state.evidence_for(record);
