@@ -4,7 +4,7 @@
 //! Must not know: how a backup is read. Rows are opaque here, and the shard validates them.
 
 use crate::asset::{Asset, AssetId, KeptAsset};
-use crate::command::Done;
+use crate::channel_names::NamePermit;
 use crate::ids::{Millis, Seq, ThreadId, UserId};
 use crate::leaving::LeftMessages;
 use crate::pins::Pin;
@@ -34,6 +34,8 @@ crate::wire_struct! {
         7 => admins: Vec<UserId>,
         8 => bans: Vec<Row>,
         9 => has_membership_log: bool,
+        /// The creator, if it is a public channel. Its name is unique in that user's tenant.
+        10 => public_creator: Option<UserId>,
     }
 }
 
@@ -138,7 +140,11 @@ crate::wire_struct! {
 
 crate::wire_struct! {
     /// Restores a deleted or rebuilt thread for an operator.
-    pub struct FinishThreadRestore { 1 => thread: ThreadId }
+    pub struct FinishThreadRestore {
+        1 => thread: ThreadId,
+        /// Makes a rebuilt channel public.
+        2 => name_permit: Option<Box<NamePermit>>,
+    }
 }
 
 crate::wire_code! {
@@ -164,7 +170,7 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
-    /// Lists a page of the members that a thread's current deletion removed.
+    /// Lists a page of the members that a thread's current deletion removed, except those who have lost their user group.
     pub struct RemovedMembersQuery { 1 => thread: ThreadId, 2 => after: Option<UserId> }
 }
 
@@ -179,8 +185,6 @@ crate::wire_struct! {
         1 => user: UserId,
         /// The event that began the last stay.
         2 => joined: Seq,
-        /// A user group began that stay.
-        3 => is_from_group: bool,
     }
 }
 
@@ -215,7 +219,7 @@ crate::wire_enum! {
         1 => Members(MembersStep),
         2 => Files(FilesStep),
         3 => Messages(MessagesStep),
-        4 => Finish(Done),
+        4 => Finish(FinishStep),
     }
 }
 
@@ -235,6 +239,14 @@ crate::wire_struct! {
 }
 
 crate::wire_struct! {
+    /// Ends the thread's deletion.
+    pub struct FinishStep {
+        /// [`SavedThread::public_creator`], if the thread was erased.
+        1 => public_creator: Option<UserId>,
+    }
+}
+
+crate::wire_struct! {
     /// The response to a [`ThreadRestoreRequest`]. Each step sets only its own fields.
     #[derive(Default)]
     pub struct ThreadRestoreResponse {
@@ -245,5 +257,7 @@ crate::wire_struct! {
         /// The files that the cluster now references.
         4 => files: Vec<KeptAsset>,
         5 => messages: RestoredMessages,
+        /// A public channel returned as a private one, because another channel has its name.
+        6 => is_name_taken: bool,
     }
 }

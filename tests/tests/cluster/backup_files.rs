@@ -51,7 +51,7 @@ pub(super) async fn download(device: &Device, id: &str) -> Option<Bytes> {
     (response.status == 200).then_some(response.body)
 }
 
-fn folder(media: &Path, id: &str) -> PathBuf {
+pub(super) fn folder(media: &Path, id: &str) -> PathBuf {
     media.join("assets").join(&id[id.len() - 2..]).join(id)
 }
 

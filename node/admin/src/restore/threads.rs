@@ -1,6 +1,6 @@
 //! Restoring threads from a backup into the running cluster.
 //!
-//! Owns: `/admin/restore/threads`, and the facts from other shards that each step needs: deleted users, user groups and maximum ages.
+//! Owns: `/admin/restore/threads`, and the facts from other shards that each step needs: deleted users, maximum ages and channel names.
 //! Must not know: how a backup is read, or how a shard merges it.
 //! Invariants: every step can be repeated, and a dry run sends only queries. A member returns only with a role that the member had
 //! when the thread was deleted.
@@ -23,19 +23,19 @@ use messenger_erased::Opaque;
 use messenger_proto::asset::{AttachAsset, KeptAsset};
 use messenger_proto::error::{ErrorCode, Refusal};
 use messenger_proto::feature::Feature;
-use messenger_proto::group_sync::EntitlementsQuery;
 use messenger_proto::ids::{ThreadId, UserId};
 use messenger_proto::leaving::LeftMessages;
 use messenger_proto::request::{CommandHeader, Operation, Routed};
 use messenger_proto::retention::ClusterRetentionQuery;
 use messenger_proto::tenant_settings::TenantRetentionQuery;
 use messenger_proto::thread_restore::{
-    FinishThreadRestore, MembersStep, MessagesStep, RebuildThread, RemovedMember, RemovedMembersQuery,
+    FinishStep, FinishThreadRestore, MembersStep, MessagesStep, RebuildThread, RemovedMember, RemovedMembersQuery,
     RestorableMessagesQuery, RestoreAsset, RestoreMessages, RestoredMessages, SAVED_MESSAGES_MAX, SavedThread,
     SelectReturningMembers, ThreadCondition, ThreadConditionQuery, ThreadRestoreRequest, ThreadRestoreResponse,
     ThreadRestoreStep, UserDeletionQuery,
 };
 use messenger_proto::wire::Wire;
+use messenger_service::channels::names;
 use std::collections::BTreeSet;
 
 /// `POST /admin/restore/threads/{thread_id}`
@@ -64,9 +64,9 @@ pub(super) async fn step(
             response.messages = Box::pin(restore.messages(step)).await?;
             ("messages", response.messages.restored.len())
         }
-        ThreadRestoreStep::Finish(_) => {
+        ThreadRestoreStep::Finish(step) => {
             if !dry_run {
-                Box::pin(restore.run(FinishThreadRestore { thread })).await?;
+                response = Box::pin(restore.finish(step)).await?;
             }
             ("finish", 0)
         }
@@ -143,17 +143,6 @@ impl Restore<'_> {
         Ok(!is_deactivated && self.deletion_of(user).await?.is_none())
     }
 
-    /// The members who joined through a user group, and are no longer in any of the channel's groups.
-    async fn without_group(&self, members: &[RemovedMember]) -> Result<BTreeSet<UserId>, Problem> {
-        let users: Vec<UserId> = members.iter().filter(|it| it.is_from_group).map(|it| it.user.clone()).collect();
-        if users.is_empty() {
-            return Ok(BTreeSet::new());
-        }
-        let query = EntitlementsQuery { users, channel: Some(self.thread) };
-        let entitlements = self.context.router.ask(query, AdminContext::deadline()).await?.users;
-        Ok(entitlements.into_iter().filter(|it| !it.has_channel).map(|it| it.user).collect())
-    }
-
     async fn members(&self, step: MembersStep) -> Result<ThreadRestoreResponse, Problem> {
         let (MembersStep { saved, after }, thread) = (step, self.thread);
         let is_first = after.is_none();
@@ -165,10 +154,9 @@ impl Restore<'_> {
         let is_erased = condition == ThreadCondition::Erased;
         let page = self.context.router.ask(RemovedMembersQuery { thread, after }, AdminContext::deadline()).await?;
         let checks: Vec<_> = page.members.iter().map(|it| self.may_return(it.user.clone(), is_erased)).collect();
-        let (allowed, without_group) = (try_join_all(checks).await?, self.without_group(&page.members).await?);
+        let allowed = try_join_all(checks).await?;
         let mut op = SelectReturningMembers { thread, members: Vec::new(), admins: Vec::new(), excluded: Vec::new() };
-        for (RemovedMember { user, joined, .. }, is_allowed) in page.members.into_iter().zip(allowed) {
-            let returns = is_allowed && !without_group.contains(&user);
+        for (RemovedMember { user, joined }, returns) in page.members.into_iter().zip(allowed) {
             response.members += u32::from(returns);
             // A stay that began after the backup has none of the roles that the backup records.
             if joined <= saved.last_seq && saved.admins.contains(&user) {
@@ -189,6 +177,17 @@ impl Restore<'_> {
             self.run(op).await?;
         }
         Ok(response)
+    }
+
+    async fn finish(&self, step: FinishStep) -> Result<ThreadRestoreResponse, Problem> {
+        let (thread, was_public) = (self.thread, step.public_creator.is_some());
+        let permit = match step.public_creator {
+            Some(creator) => names::reclaim(&self.context.router, creator, thread, AdminContext::deadline()).await?,
+            None => None,
+        };
+        let is_name_taken = was_public && permit.is_none();
+        self.run(FinishThreadRestore { thread, name_permit: permit.map(Box::new) }).await?;
+        Ok(ThreadRestoreResponse { is_name_taken, ..ThreadRestoreResponse::default() })
     }
 
     async fn files(&self, files: Vec<KeptAsset>) -> Result<Vec<KeptAsset>, Problem> {

@@ -8,18 +8,21 @@
 use super::Listing;
 use crate::actor::Actor;
 use crate::actor::idempotency::Origin;
-use messenger_proto::accounts::NameId;
+use messenger_base::auth::{Holder, Identity, KeyMark, Scopes};
+use messenger_proto::accounts::{NameId, ServerRole};
 use messenger_proto::channel_names::{
     ChannelNaming, ChannelNamingQuery, ClaimChannelName, NameInUseQuery, NamePermit, RevokeNamePermits,
 };
 use messenger_proto::error::{ErrorCode, Refusal};
-use messenger_proto::ids::ThreadId;
+use messenger_proto::ids::{DeviceId, Millis, ThreadId, UserId};
 use messenger_proto::limits::PAGE_MAX;
 use messenger_proto::request::{CommandHeader, Operation, Routed};
+use messenger_router::Router;
 use messenger_text::channel_name_forms;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use tokio::time::Instant;
 
 /// The number of times that a request tries again after a concurrent request has displaced it.
 const ATTEMPTS: usize = 4;
@@ -77,6 +80,38 @@ async fn obtain(actor: Actor<'_>, thread: ThreadId, title: Option<&str>) -> Resu
         }
     }
     Ok(NamePermit { title: Some(title.to_owned()), epoch: own.epoch })
+}
+
+/// Claims the title of a channel that an operator is rebuilding, in its creator's tenant. Returns `None` if the name is taken.
+///
+/// # Errors
+/// A shard's refusal.
+pub async fn reclaim(
+    router: &Router,
+    creator: UserId,
+    thread: ThreadId,
+    deadline: Instant,
+) -> Result<Option<NamePermit>, Refusal> {
+    // Only the tenant matters, because a claim carries no bearer.
+    let identity = operator_for(creator);
+    match Box::pin(obtain(Actor::internal(&identity, router, deadline), thread, None)).await {
+        Err(refusal) if refusal.code == ErrorCode::ChannelNameTaken => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn operator_for(user: UserId) -> Identity {
+    Identity {
+        user,
+        device: DeviceId::new("operator").expect("the constant is a valid device id"),
+        scopes: Scopes::ALL,
+        issued_at: Millis(0),
+        expires_at: Millis(u64::MAX),
+        signed_by: KeyMark::API_KEY,
+        role: ServerRole::User,
+        person: None,
+        holder: Holder::Device,
+    }
 }
 
 /// The result of [`PublicNames::reserve`].

@@ -27,6 +27,7 @@ use crate::users::rows::earlier_text::EarlierTextKey;
 use crate::users::rows::seen_version::SeenVersionKey;
 use bytes::Bytes;
 use messenger_proto::asset::{AssetId, KeptAsset};
+use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::ids::{Seq, TenantId, ThreadId, UserId};
 use messenger_proto::model::Role;
 use messenger_proto::restore::Row;
@@ -109,7 +110,9 @@ pub fn thread(tables: &dyn Tables, thread: ThreadId) -> Result<Option<SavedThrea
         let members = membership::members(tables, thread)?.into_iter();
         members.filter(|(_, row)| row.present() && row.role == Role::Admin).map(|(user, _)| user).collect()
     };
+    let is_public = row.channel.is_some_and(|channel| channel.visibility == ChannelVisibility::Public);
     Ok(Some(SavedThread {
+        public_creator: is_public.then(|| row.created_by.clone()),
         created_at: row.created_at,
         last_seq: head.seq,
         row: row.to_wire().into(),

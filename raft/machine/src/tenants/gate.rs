@@ -29,6 +29,7 @@ pub(crate) fn replace_op(tables: &dyn Tables, op: &Op) -> Result<Option<Op>, Tab
         | Op::RebuildThread(_)
         | Op::SelectReturningMembers(_)
         | Op::RestoreMessages(_)
+        | Op::FollowGroups(_)
         | Op::SetLegalHold(_)
         | Op::EraseMember(_) => true,
         _ => false,
@@ -49,7 +50,7 @@ fn hide(op: &Op) -> Op {
 
 /// The query to answer instead of `query`, if its thread is hidden from it.
 pub(crate) fn replace_query(tables: &dyn Tables, query: &Query) -> Result<Option<Query>, TableError> {
-    // A legal hold keeps a deleted thread for the exports, and an operator restores it with the last two.
+    // A legal hold keeps a deleted thread for the exports, an operator can restore it, and user groups keep track of who may return.
     let reaches_deleted = matches!(
         query,
         Query::ExportedThread(_)
@@ -59,6 +60,7 @@ pub(crate) fn replace_query(tables: &dyn Tables, query: &Query) -> Result<Option
             | Query::PreservedFile(_)
             | Query::RestorableMessages(_)
             | Query::RemovedMembers(_)
+            | Query::GroupJoins(_)
     );
     Ok(is_hidden(tables, query.target(), query, reaches_deleted)?.then(|| query.clone().with_unknown_target()))
 }

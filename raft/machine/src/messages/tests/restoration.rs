@@ -8,8 +8,10 @@ use crate::search::message_search;
 use crate::threads::rows::member::SeqRange;
 use messenger_proto::asset::{ASSET_KEPT_MS, EndAsset, ForgetAsset};
 use messenger_proto::channel::ChannelVisibility;
+use messenger_proto::channel_names::NamePermit;
 use messenger_proto::event::ThreadEventBody;
 use messenger_proto::feature::Feature;
+use messenger_proto::group_sync::FollowGroups;
 use messenger_proto::leaving::{DeleteUser, EraseMember, LeftMessages};
 use messenger_proto::model::Role;
 use messenger_proto::polls::{Ballot, EraseVotes, NewPoll, Vote};
@@ -168,7 +170,7 @@ fn invalid_rows_and_those_of_another_thread_are_refused() {
 }
 
 #[test]
-fn an_erased_channel_returns_private_with_its_bans_and_only_the_members_at_its_deletion() {
+fn an_erased_channel_returns_with_its_bans_and_only_the_members_at_its_deletion() {
     let mut shard = team(ThreadKind::Channel);
     say(&mut shard, "budget");
     let before_ban = saved_thread(&shard);
@@ -198,7 +200,17 @@ fn an_erased_channel_returns_private_with_its_bans_and_only_the_members_at_its_d
     finish_erasure(&mut abandoned);
     assert!(!abandoned.tables.0.values().any(|row| row.windows(6).any(|part| part == b"budget")));
 
-    shard.run(FinishThreadRestore { thread: GROUP }.into()).unwrap();
+    let (mut published, title) = (shard.clone(), backup.thread(GROUP, "ann").unwrap().title);
+    let finish = |epoch: u64| {
+        let name_permit = Some(Box::new(NamePermit { title: title.clone(), epoch }));
+        Op::from(FinishThreadRestore { thread: GROUP, name_permit })
+    };
+    assert_eq!(published.refused(finish(1)), ErrorCode::ChannelNameTaken);
+    published.run(finish(0)).unwrap();
+    let settings = published.thread(GROUP, "ann").unwrap().channel.unwrap().settings;
+    assert_eq!(settings.visibility, ChannelVisibility::Public);
+
+    shard.run(FinishThreadRestore { thread: GROUP, name_permit: None }.into()).unwrap();
     let thread = shard.thread(GROUP, "ann").unwrap();
     assert_eq!(thread.title, backup.thread(GROUP, "ann").unwrap().title);
     assert_eq!(thread.channel.unwrap().settings.visibility, ChannelVisibility::Private);
@@ -208,6 +220,34 @@ fn an_erased_channel_returns_private_with_its_bans_and_only_the_members_at_its_d
     assert_eq!(shard.refused(add("ann", &["eve"])), ErrorCode::Banned);
     shard.run(EraseMember { thread: GROUP, user: user("bob"), messages: LeftMessages::Erase }.into()).unwrap();
     assert_eq!(texts(&shard, "ann"), [""; 0]);
+}
+
+#[test]
+fn a_user_who_leaves_a_user_group_does_not_return_to_its_deleted_or_erased_channel() {
+    let follow = |join: &[&str], leave: &[&str]| {
+        Op::from(FollowGroups { thread: GROUP, revision: 1, join: users(join), leave: users(leave) })
+    };
+    let mut shard = team(ThreadKind::Channel);
+    shard.run(follow(&["dan", "eve"], &[])).unwrap();
+    let mut erased = shard.clone();
+    let op = DeleteThread { thread: GROUP, actor: user("ann"), as_server_admin: false, erases_now: false };
+    shard.run(op.into()).unwrap();
+    erase_thread(&mut erased);
+    for copy in [&mut shard, &mut erased] {
+        copy.run(follow(&[], &["bob", "dan", "eve"])).unwrap();
+        copy.run(follow(&["eve"], &[])).unwrap();
+        let Ok(Answer::RemovedMembers(removed)) = copy.ask(&RemovedMembersQuery { thread: GROUP, after: None }.into())
+        else {
+            panic!("the query failed")
+        };
+        let members: Vec<UserId> = removed.members.into_iter().map(|member| member.user).collect();
+        assert_eq!(members, users(&["ann", "bob", "cid", "eve"]));
+    }
+
+    shard.run(RestoreThread { thread: GROUP, actor: user("ann"), as_server_admin: false }.into()).unwrap();
+    assert_eq!(["bob", "dan", "eve"].map(|name| shard.history(GROUP, name).is_ok()), [true, false, true]);
+    shard.run(follow(&["dan"], &["eve"])).unwrap();
+    assert_eq!(["dan", "eve"].map(|name| shard.history(GROUP, name).is_ok()), [true, false]);
 }
 
 #[test]

@@ -15,6 +15,7 @@ use crate::engine::{outbox, rows};
 use crate::organization::rows::group_join::{GroupJoinKey, GroupJoinRow};
 use crate::organization::rows::group_revision::{GroupRevisionKey, GroupRevisionRow};
 use crate::threads::membership;
+use crate::threads::rows::deleted_member::DeletedMemberKey;
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::MemberKey;
 use crate::threads::rows::thread::ThreadKey;
@@ -36,10 +37,19 @@ fn joined_at(tables: &dyn Tables, thread: ThreadId, user: &UserId) -> Result<Opt
     Ok(member.and_then(|member| member.current().map(|span| span.joined_seq)))
 }
 
+/// Whether a restore of the deleted channel may still add a user again. A large channel is in use before all members have returned.
+fn awaits_restore(step: &Step<'_>, thread: ThreadId, user: &UserId) -> Result<bool, Stop> {
+    Ok(step.head(thread)?.deletion.is_some() || step.get(&DeletedMemberKey { thread, user: user.clone() })?.is_some())
+}
+
 /// Removes a user whom no group entitles to the channel. If that is its last admin, another member becomes admin.
 fn leave(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), Stop> {
     let key = GroupJoinKey { thread, user: user.clone() };
     let Some(row) = step.get(&key)? else { return Ok(()) };
+    if awaits_restore(step, thread, user)? {
+        step.put(&key, &GroupJoinRow { is_revoked: true, ..row });
+        return Ok(());
+    }
     step.delete(&key);
     if joined_at(&step.rows, thread, user)? == Some(row.joined) {
         membership::remove(step, &RemoveParticipant { thread, actor: user.clone(), user: user.clone() })?;
@@ -50,7 +60,14 @@ fn leave(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<(), Sto
 /// Adds a user. Returns false if a limit or the channel's archiving prevents it.
 fn join(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<bool, Stop> {
     let key = GroupJoinKey { thread, user: user.clone() };
-    if step.get(&key)?.is_some() || joined_at(&step.rows, thread, user)?.is_some() {
+    let row = step.get(&key)?;
+    if awaits_restore(step, thread, user)? {
+        if let Some(row) = row {
+            step.put(&key, &GroupJoinRow { is_revoked: false, ..row });
+        }
+        return Ok(true);
+    }
+    if row.is_some_and(|row| !row.is_revoked) || joined_at(&step.rows, thread, user)?.is_some() {
         return Ok(true);
     }
     // A refusal precedes every write of `admit`, so the command can continue.
@@ -59,7 +76,7 @@ fn join(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Result<bool, St
         result => result?,
     }
     if let Some(joined) = joined_at(&step.rows, thread, user)? {
-        step.put(&key, &GroupJoinRow { joined });
+        step.put(&key, &GroupJoinRow { joined, is_revoked: false });
     }
     Ok(true)
 }
@@ -71,6 +88,9 @@ impl Rule for FollowGroups {
         let Some(before) = step.get(&HeadKey { thread })?.filter(|head| head.channel) else {
             return Ok(reply(ReplyBody::GroupsFollowed(GroupsFollowed { skipped: 0 })));
         };
+        if before.deletion.is_some() && before.members > 0 {
+            return refuse(ErrorCode::Unavailable, "the members of the deleted channel are still being removed");
+        }
         if self.revision < step.get(&GroupRevisionKey { thread })?.unwrap_or_default().revision {
             return refuse(ErrorCode::Conflict, "the channel has applied a later revision of the user groups");
         }

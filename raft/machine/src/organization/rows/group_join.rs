@@ -18,5 +18,9 @@ row_key! {
 
 messenger_proto::wire_struct! {
     /// The event that added the user. The row outlives that stay while the user is in an attached group.
-    pub struct GroupJoinRow { 1 => joined: Seq }
+    pub struct GroupJoinRow {
+        1 => joined: Seq,
+        /// The user left the channel's groups while the channel was deleted, so a restore does not renew that stay.
+        2800 [ThreadDeletion] => is_revoked: bool,
+    }
 }

@@ -12,12 +12,13 @@ use crate::engine::rows;
 use crate::engine::rows::key::KeyWriter;
 use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
+use crate::integrations::incoming_webhooks;
 use crate::organization::rows::group_join::{GroupJoinKey, GroupJoinRow};
-use crate::threads::membership;
 use crate::threads::rows::ban::BanKey;
 use crate::threads::rows::deleted_member::{DeletedMemberKey, DeletedMemberRow};
 use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::{MemberKey, MemberRow};
+use crate::threads::{invites, membership};
 use crate::users::blocks;
 use messenger_proto::event::{ParticipantRemoved, ThreadEventBody};
 use messenger_proto::ids::{ThreadId, UserId};
@@ -68,15 +69,22 @@ pub(super) fn restore(step: &mut Step<'_>, thread: ThreadId, by: Option<&UserId>
         if row.present() || step.get(&BanKey { thread, user: user.clone() })?.is_some() {
             continue;
         }
+        let previous = row.spans.last().map(|stay| stay.joined_seq);
+        let by_group = GroupJoinKey { thread, user: user.clone() };
+        let group_join = step.get(&by_group)?.filter(|join| Some(join.joined) == previous);
+        if group_join.as_ref().is_some_and(|join| join.is_revoked) {
+            step.delete(&by_group);
+            incoming_webhooks::delete_of_sender(step, thread, user)?;
+            invites::member_left(step, thread, user)?;
+            continue;
+        }
         head.members = head.members.saturating_add(1);
         let count = member_count::of_change(step, thread, &head, *role == Role::Admin)?;
-        let previous = row.spans.last().map(|stay| stay.joined_seq);
         let row = MemberRow { role: *role, look_up_to: access::ALL_TOKENS, ..row };
         let seq = membership::begin_stay(step, (thread, &mut head), by.unwrap_or(user), (user, row), count)?;
         // A user group ends only a stay that it began, so the new stay must count as one.
-        let by_group = GroupJoinKey { thread, user: user.clone() };
-        if head.channel && step.get(&by_group)?.is_some_and(|join| Some(join.joined) == previous) {
-            step.put(&by_group, &GroupJoinRow { joined: seq });
+        if group_join.is_some() {
+            step.put(&by_group, &GroupJoinRow { joined: seq, is_revoked: false });
         }
         joined.push((user.clone(), seq));
     }

@@ -6,9 +6,10 @@
 //!
 //! Owns: those steps, and finding the members that a deletion removed.
 //! Must not know: which users still exist, or how a backup is read.
-//! Invariants: a rebuilt channel is private, so it claims no name. An abandoned rebuild is erased again by the thread's job.
+//! Invariants: a rebuilt channel is private until the last step, which needs a permit for its name. An abandoned rebuild is erased again by the thread's job.
 
 use super::{missing, schedule, set_deletion, when_indexed};
+use crate::channels::names;
 use crate::cluster::confirmation;
 use crate::engine::apply::Outcome;
 use crate::engine::rows;
@@ -110,8 +111,9 @@ impl Lookup for RemovedMembersQuery {
             if matches!(event.map(|event| event.body), Some(ThreadEventBody::ParticipantRemoved(it)) if it.is_deletion)
             {
                 let (joined, by_group) = (stay.joined_seq, GroupJoinKey { thread, user: user.clone() });
-                let is_from_group = rows::get(tables, &by_group)?.is_some_and(|join| join.joined == joined);
-                answer.members.push(RemovedMember { user, joined, is_from_group });
+                if rows::get(tables, &by_group)?.is_none_or(|join| join.joined != joined || !join.is_revoked) {
+                    answer.members.push(RemovedMember { user, joined });
+                }
             }
         }
         Ok(answer)
@@ -208,6 +210,14 @@ impl Rule for FinishThreadRestore {
         confirmation::require_confirmed(step)?;
         let thread = self.thread;
         let Some(deletion) = step.head(thread)?.deletion else { return when_indexed(step, thread) };
+        if let Some(permit) = self.name_permit.as_deref().filter(|_| deletion.is_rebuilding) {
+            let mut row = rows::expect(&step.rows, &ThreadKey { thread })?;
+            if let Some(channel) = &mut row.channel {
+                channel.visibility = ChannelVisibility::Public;
+            }
+            step.put(&ThreadKey { thread }, &row);
+            names::check_permit(step, thread, None, Some(permit))?;
+        }
         let actor = deletion.by.clone();
         set_deletion(step, thread, Some(Deletion { is_rebuilding: false, ..Arc::unwrap_or_clone(deletion) }))?;
         RestoreThread { thread, actor, as_server_admin: true }.carry_out(step, command)

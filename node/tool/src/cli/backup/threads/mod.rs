@@ -81,6 +81,8 @@ struct Report {
     edited_later: u32,
     too_old: u32,
     unknown: u32,
+    /// An erased public channel returned as a private one.
+    name_taken: bool,
     refused: Option<String>,
 }
 
@@ -96,6 +98,9 @@ impl Report {
             outln!("  refused: {why}");
         } else if let Some(condition) = self.condition.filter(|condition| *condition != "live") {
             outln!("  {verb} the {condition} thread, with {members} members");
+        }
+        if self.name_taken {
+            outln!("  the channel is now private, because another public channel has its name");
         }
         for (count, why) in [
             (self.deleted_by_authors, "were deleted by or with their authors, or have disappeared"),

@@ -14,12 +14,11 @@ use messenger_backup::{BackupFile, Restorer};
 use messenger_base::operator_api::Hidden;
 use messenger_client::Call;
 use messenger_proto::asset::AssetId;
-use messenger_proto::command::Done;
 use messenger_proto::ids::{Millis, Seq, ThreadId};
 use messenger_proto::request::UNKNOWN_THREAD;
 use messenger_proto::thread_restore::{
-    FilesStep, MembersStep, MessagesStep, RestoredMessages, SavedBatch, SavedMessage, SavedThread, ThreadCondition,
-    ThreadRestoreRequest, ThreadRestoreResponse, ThreadRestoreStep,
+    FilesStep, FinishStep, MembersStep, MessagesStep, RestoredMessages, SavedBatch, SavedMessage, SavedThread,
+    ThreadCondition, ThreadRestoreRequest, ThreadRestoreResponse, ThreadRestoreStep,
 };
 use messenger_proto::wire::Wire;
 use std::collections::BTreeSet;
@@ -53,7 +52,7 @@ impl Destination {
 
     /// Fails unless the cluster accepts threads from this backup.
     pub(super) async fn check(&self) -> Result<(), CliError> {
-        self.send(UNKNOWN_THREAD, true, ThreadRestoreStep::Finish(Done {})).await.map(drop)
+        self.send(UNKNOWN_THREAD, true, ThreadRestoreStep::Finish(FinishStep { public_creator: None })).await.map(drop)
     }
 
     /// Returns the thread's condition, and the number of members who return.
@@ -101,8 +100,10 @@ impl Transfer<'_> {
         let Some(saved) = self.saved.thread(thread).await? else { return Ok(()) };
         let (condition, members) = self.destination.members(thread, &saved, true).await?;
         (report.condition, report.members) = (Some(condition.as_str()), members);
-        if condition == ThreadCondition::Erased && members == 0 {
-            return Err(CliError::Refused("the thread is erased, and none of its members can return".into()));
+        // This also keeps the command from reviving a thread of an erased tenant that a legal hold has preserved.
+        if condition != ThreadCondition::Live && members == 0 {
+            let why = format!("the thread is {}, and none of its members can return", condition.as_str());
+            return Err(CliError::Refused(why));
         }
         let ends_deletion = condition != ThreadCondition::Live && !dry_run;
         if ends_deletion {
@@ -132,7 +133,9 @@ impl Transfer<'_> {
             (report.restored, report.files) = (report.restored + result.restored.len(), files.len());
         }
         if ends_deletion {
-            self.destination.send(thread, false, ThreadRestoreStep::Finish(Done {})).await?;
+            let public_creator = saved.public_creator.filter(|_| condition == ThreadCondition::Erased);
+            let step = ThreadRestoreStep::Finish(FinishStep { public_creator });
+            report.name_taken = self.destination.send(thread, false, step).await?.is_name_taken;
         }
         Ok(())
     }
