@@ -177,8 +177,11 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
         access::check(step, found.0.thread, &op.actor)?;
         found
     };
+    // A restore of the thread returns what a moderator deleted, unless the moderator wrote it.
+    let can_restore = step.has(Feature::ThreadRestore);
     let (reason, in_time) = if op.moderates || op.actor.is_backend() {
-        (DeletionReason::Moderator, Ok(()))
+        let is_own = can_restore && row.meta.sender == op.actor && !op.actor.is_backend() && !row.meta.is_system();
+        (if is_own { DeletionReason::Sender } else { DeletionReason::Moderator }, Ok(()))
     } else if row.meta.is_system() {
         return refuse(ErrorCode::Forbidden, "participants cannot delete a system message");
     } else if row.meta.sender == op.actor {
@@ -191,6 +194,7 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
     let is_over = row.meta.deleted || disappear::is_over(row.expires_at, step.now);
     let deleted = DeletedMessage { thread: key.thread, sender: row.meta.sender.clone() };
     match in_time {
+        Err(_) if can_restore && row.meta.deleted => stay_deleted(step, key, &row, reason)?,
         // It says nothing any more, and is as good as deleted.
         Err(_) if is_over => {}
         Err(late) => return Err(late),
