@@ -50,7 +50,7 @@ enum Loaded {
     /// It was superseded and deleted after the listing.
     Deleted,
     /// Its node has written nothing since its key was removed from the key file.
-    OtherKey,
+    OtherKey(String),
 }
 
 impl RecordName {
@@ -95,7 +95,7 @@ impl RecordName {
     async fn load(self, store: &BackupStore, origin: Origin) -> Result<Loaded, BackupStoreError> {
         let place = self.place(origin);
         let object = match Box::pin(store.read(&place, Wanted::Either)).await {
-            Err(BackupStoreError::MissingKey(_)) => return Ok(Loaded::OtherKey),
+            Err(BackupStoreError::MissingKey(why)) => return Ok(Loaded::OtherKey(why)),
             object => unless_damaged(object)?,
         };
         let progress = object.and_then(|it| unseal(&it.bytes)).and_then(|json| serde_json::from_slice(&json).ok());
@@ -149,6 +149,8 @@ pub(super) struct Records {
     /// The newest intact object of each timeline and node.
     pub(super) intact: BTreeMap<(u64, u64), Progress>,
     pub(super) damaged: Vec<RecordName>,
+    /// The objects whose key is missing, each with the error.
+    locked: BTreeMap<RecordName, String>,
 }
 
 impl Records {
@@ -167,7 +169,7 @@ impl Records {
         mut self,
         store: &BackupStore,
         origin: Origin,
-        nodes: &BTreeSet<u64>,
+        nodes: Option<&BTreeSet<u64>>,
         read_at: Option<u64>,
         now: u64,
     ) -> Result<Self, BackupStoreError> {
@@ -189,7 +191,29 @@ impl Records {
                 records.intact.extend(self.intact.remove_entry(&writer));
             }
         }
-        records.load(store, origin, Some(nodes)).await
+        records.load(store, origin, nodes).await
+    }
+
+    /// [`Self::read_again`] for a reader of all nodes that is not part of the cluster. Unless `lists_all` is set, it can miss a
+    /// version that took long to write. Fails if the newest object needs a missing key, because the progress would then stand still.
+    pub(super) async fn poll(
+        self,
+        store: &BackupStore,
+        origin: Origin,
+        now: u64,
+        lists_all: bool,
+    ) -> Result<Self, BackupStoreError> {
+        let read_at = self.latest().map(|name| name.start().min(now)).filter(|_| !lists_all);
+        let records = self.read_again(store, origin, None, read_at, now).await?;
+        if let Some(why) = records.latest().and_then(|name| records.locked.get(&name)) {
+            return Err(BackupStoreError::MissingKey(why.clone()));
+        }
+        Ok(records)
+    }
+
+    /// The newest object of any node.
+    fn latest(&self) -> Option<RecordName> {
+        self.names.iter().copied().max_by_key(|name| name.start())
     }
 
     async fn load(
@@ -215,7 +239,10 @@ impl Records {
                     Loaded::Intact(progress) => drop(self.intact.insert(name.writer(), progress)),
                     Loaded::Damaged => self.damaged.push(*name),
                     Loaded::Deleted => {}
-                    Loaded::OtherKey => unread.retain(|it| it.writer() != name.writer()),
+                    Loaded::OtherKey(why) => {
+                        self.locked.insert(*name, why);
+                        unread.retain(|it| it.writer() != name.writer());
+                    }
                 }
             }
             unread.retain(|it| !batch.contains(it));
@@ -279,5 +306,35 @@ impl Records {
         let mut records = Self { names: list(store, origin).await?, ..Self::default() };
         records.append(store, origin, (damaged.timeline, REBUILT), damaged.start(), progress).await?;
         Ok(store.discard(&damaged.place(origin)).await)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::progress::Span;
+    use super::*;
+    use crate::BackupKey;
+
+    #[tokio::test]
+    async fn polling_follows_new_versions_until_their_key_is_missing() {
+        let bucket: std::sync::Arc<dyn object_store::ObjectStore> =
+            std::sync::Arc::new(object_store::memory::InMemory::new());
+        let open = |keys: &str| {
+            BackupStore::new(std::sync::Arc::clone(&bucket), "memory".into(), Some(BackupKey::parse(keys).unwrap()))
+        };
+        let (old, new) = (BackupKey::generate(), BackupKey::generate());
+        let (both, origin) = (format!("{new}{old}"), Origin::of(&messenger_fixtures::cluster_state()));
+        let (standby, mut written, mut polled) = (open(&old), Records::default(), Records::default());
+        // The third version starts a new hour.
+        for (keys, now) in [(&old, 2 * HOUR_MS - 2), (&old, 2 * HOUR_MS - 1), (&both, 2 * HOUR_MS)] {
+            let mut progress = Progress::default();
+            progress.add(0, Span { after: 0, last: now, through: now });
+            written.append(&open(keys), origin, (0, 1), now, &progress).await.unwrap();
+            polled = polled.poll(&standby, origin, now, false).await.unwrap();
+            assert_eq!(polled.intact[&(0, 1)].through(0), Some(now));
+        }
+        let now = 2 * HOUR_MS + 1;
+        written.append(&open(&new), origin, (0, 1), now, &Progress::default()).await.unwrap();
+        assert!(matches!(polled.poll(&standby, origin, now, false).await, Err(BackupStoreError::MissingKey(_))));
     }
 }

@@ -195,7 +195,7 @@ impl Shipper {
         // Nodes of earlier releases write no versions, so only a full listing shows their progress.
         let read_at = earlier.as_ref().map(|(_, time)| *time).filter(|_| record.version.has(Feature::Timelines));
         let earlier = earlier.map(|(records, _)| records).unwrap_or_default();
-        let records = earlier.read_again(store, origin, peers, read_at, now).await?;
+        let records = earlier.read_again(store, origin, Some(peers), read_at, now).await?;
         let (timeline, node) = (records.timeline(), self.node.0);
         match &state.evidence {
             None => {

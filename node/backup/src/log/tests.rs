@@ -165,7 +165,7 @@ async fn nodes_of_both_releases_read_each_others_progress() {
         // Release 0.5.0 overwrites its hourly object.
         store.delete(&hourly(1).place(origin)).await.unwrap();
         hourly(1).write(&store, origin, &shipped(&[(0, 0, last, now)])).await.unwrap();
-        read = read.read_again(&store, origin, &nodes, None, now).await.unwrap();
+        read = read.read_again(&store, origin, Some(&nodes), None, now).await.unwrap();
         assert_eq!(read.timelines()[&0].spans(0)[0].last, last);
         read.append(&store, origin, (0, 2), now, &shipped(&[(1, 0, last, now)])).await.unwrap();
     }

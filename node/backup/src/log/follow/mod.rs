@@ -31,6 +31,7 @@ use messenger_raft::group::host::Host;
 use messenger_raft::types::META_GROUP;
 use messenger_router::Router;
 use messenger_storage::media::Media;
+use shipped::Polled;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -112,9 +113,9 @@ impl Follower {
     }
 
     async fn lead(&self) {
-        let (mut inbox, mut settled) = (Inbox::default(), None);
+        let (mut inbox, mut polled, mut settled) = (Inbox::default(), Polled::default(), None);
         loop {
-            match self.step(&mut inbox, &mut settled).await {
+            match self.step(&mut inbox, &mut polled, &mut settled).await {
                 Ok(()) => {}
                 Err(Interrupted::Retry(why)) => tracing::debug!(why, "the standby is waiting for its shards"),
                 Err(Interrupted::Problem(why)) => {
@@ -128,11 +129,17 @@ impl Follower {
     }
 
     /// Runs a round, unless the primary's progress equals `settled`, which left nothing to do.
-    async fn step(&self, inbox: &mut Inbox, settled: &mut Option<Progress>) -> Result<(), Interrupted> {
+    async fn step(
+        &self,
+        inbox: &mut Inbox,
+        polled: &mut Polled,
+        settled: &mut Option<Progress>,
+    ) -> Result<(), Interrupted> {
         let record = self.meta.record(deadline()).await?;
         let Some(standby) = record.standby().filter(|standby| !standby.is_promoted) else { return Ok(()) };
         let store = within(REQUEST_WITHIN, backup_store(&self.locations)).await?;
-        let (timeline, shipped) = within(REQUEST_WITHIN, shipped::read_current(&store, &record, standby)).await?;
+        let (timeline, shipped) =
+            within(REQUEST_WITHIN, shipped::read_current(&store, &record, standby, polled)).await?;
         if shipped.shards.is_empty() {
             return Err(Interrupted::Problem(
                 "the primary has shipped no log: set backup.continuous = true there".into(),

@@ -15,8 +15,10 @@ use messenger_proto::ids::Millis;
 use messenger_proto::meta::ClusterState;
 use messenger_proto::standby::StandbyState;
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+/// One in this many polls lists all progress objects of the hour.
+const POLLS_PER_LISTING: u32 = 30;
 /// How long an unavailable location delays an operator's request.
 const RESPOND_WITHIN: Duration = Duration::from_secs(4);
 /// How long a node's pending parts are waited for after its last shipment. The node may have been lost.
@@ -38,27 +40,43 @@ fn expire_pending(node: &mut Progress, cut: Millis) {
 }
 
 /// The timeline of the standby's backup, and its progress.
-async fn read(store: &BackupStore, standby: &StandbyState) -> Result<(u64, Progress), BackupStoreError> {
-    let mut records = Records::read(store, origin(standby), None).await?;
+fn followed(records: &mut Records, standby: &StandbyState) -> (u64, Progress) {
     for node in records.intact.values_mut() {
         expire_pending(node, standby.complete_until());
     }
     let timelines = records.timelines();
-    Ok(timelines.into_iter().rfind(|(began_at, _)| *began_at <= standby.base_began_at.0).unwrap_or_default())
+    timelines.into_iter().rfind(|(began_at, _)| *began_at <= standby.base_began_at.0).unwrap_or_default()
 }
 
-/// The same, unless a later timeline has superseded that one.
+/// The progress objects that a follower has read, so that most polls list only the recent ones, and read only the new ones.
+#[derive(Default)]
+pub(super) struct Polled {
+    records: Records,
+    count: u32,
+}
+
+impl Polled {
+    async fn read(&mut self, store: &BackupStore, standby: &StandbyState) -> Result<(u64, Progress), BackupStoreError> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs() * 1_000;
+        self.count = (self.count + 1) % POLLS_PER_LISTING;
+        self.records = std::mem::take(&mut self.records).poll(store, origin(standby), now, self.count == 0).await?;
+        Ok(followed(&mut self.records, standby))
+    }
+}
+
+/// The followed timeline and its progress, unless a later timeline has superseded it.
 pub(super) async fn read_current(
     store: &BackupStore,
     record: &ClusterState,
     standby: &StandbyState,
+    polled: &mut Polled,
 ) -> Result<(u64, Progress), BackupStoreError> {
     match store.timeline_records().owner(record).await.map_err(|error| unreadable(&error))? {
         Some(owner) if owner.has_superseded(standby) => Err(BackupStoreError::Unusable(format!(
             "the primary's history continues on timeline {}, after a {}: {CREATE_AGAIN}",
             owner.timeline, owner.cause
         ))),
-        Some(_) => read(store, standby).await,
+        Some(_) => polled.read(store, standby).await,
         None => Err(BackupStoreError::Unusable(format!(
             "the primary does not use {store}: set backup.place and backup.key_file to its location and secret key"
         ))),
@@ -112,7 +130,7 @@ pub async fn observe_primary(
     within(RESPOND_WITHIN, async {
         let store = backup_store(locations).await?;
         let runs = store.timeline_records().other_runs(record).await.map_err(|error| unreadable(&error))?;
-        let (_, shipped) = read(&store, standby).await?;
+        let (_, shipped) = followed(&mut Records::read(&store, origin(standby), None).await?, standby);
         let newest = |shard: u32| shipped.spans(shard).last().map_or(0, |span| span.last);
         let applied: Vec<u64> = (0..record.shards.len() as u32).map(newest).collect();
         let is_running = runs.iter().any(|run| run.is_recent(now));
