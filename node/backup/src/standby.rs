@@ -87,6 +87,7 @@ pub async fn read_base(
         ))
     };
     let store = backup_store(locations).await.map_err(|error| unreadable(error.to_string()))?;
+    store.require_secret_keys().map_err(|error| unreadable(error.to_string()))?;
     let manifest = store.manifest(backup).await.map_err(|error| unreadable(error.to_string()))?;
     let is_usable = !manifest.replayed && !manifest.recovered && Version(manifest.store_format).has(Feature::Standby);
     let Some(finished_at) = manifest.finished_at.filter(|_| is_usable) else {

@@ -98,6 +98,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
     let at = args.at.clone().or_else(|| args.backup.is_none().then(At::latest));
     let (mut request, storage) = (Request::new(admin, at.as_ref(), args.backup).await?, ClusterFiles::new(admin));
     let location = Box::pin(request.open(&args.place)).await?;
+    location.require_secret_keys()?;
     let (store, manifest) = match Box::pin(request.resolve(&location)).await? {
         Source::Backup(store, manifest) => (store, manifest),
         Source::Restored(summary) => return Box::pin(repeated(summary, &args, &request, &storage)).await,
@@ -131,6 +132,7 @@ pub async fn run(args: RestoreArgs) -> Result<(), CliError> {
 /// Loads a stored backup into a standby. The files come first, because the nodes follow the log as soon as they have all rows.
 async fn load_standby(args: &RestoreArgs) -> Result<(), CliError> {
     let (admin, store, storage) = (&args.admin, args.place.open().await?, ClusterFiles::new(&args.admin));
+    store.require_secret_keys()?;
     let (manifest, mut damaged) = (super::standby::base(&store, args.backup, admin).await?, Vec::new());
     if !begin(&store, &manifest, args.totp_keys, admin, true).await? {
         restore_cold_history(Restorer::new(&store, &storage, false), &manifest, args.allow_missing_history).await?;

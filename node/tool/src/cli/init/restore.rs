@@ -72,11 +72,6 @@ impl RestoreOptions {
             variables.push(("MESSENGER_BACKUP_KEY_FILE".to_owned(), std::path::absolute(file)?.display().to_string()));
         }
         if let Some(place) = &restore {
-            if key.as_ref().is_some_and(|key| !key.to_ascii_uppercase().contains("AGE-SECRET-KEY-")) {
-                let why =
-                    "--key-file: a restore needs the secret key; pass a public key for the nodes to --node-key-file";
-                return Err(CliError::Usage(why.into()));
-            }
             let store = KeyArgs { key_file: self.key_file.clone() }.open_as_of(place, self.as_of.as_ref()).await?;
             require_backup(&store, None).await?;
             require_usable(backups.unwrap_or(place), self.node_key_file.as_deref().or(self.key_file.as_deref()))
@@ -165,10 +160,12 @@ mod tests {
     async fn a_restore_that_cannot_work_is_rejected_before_anything_is_written() {
         let root = tempfile::tempdir().unwrap();
         fs::create_dir(root.path().join("empty")).unwrap();
-        fs::write(root.path().join("key.pub"), "age1abc\n").unwrap();
+        let key = root.path().join("key.pub");
+        fs::write(&key, BackupKey::generate()).unwrap();
+        fs::write(&key, BackupKey::read(&key).unwrap().public_text()).unwrap();
         for (options, cause) in [
             ("--restore @/empty", "no backup found"),
-            ("--restore @/empty --key-file @/key.pub", "--node-key-file"),
+            ("--restore @/empty --key-file @/key.pub", "needs the secret key"),
             ("--restore @/empty --old-keys @/empty", "cannot find keys.json"),
             ("--restore @/empty --shards 2", "cannot be used with"),
             ("--restore @/empty --standby", "--old-keys"),

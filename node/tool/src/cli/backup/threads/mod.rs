@@ -157,6 +157,7 @@ pub async fn run(args: RestoreThreadsArgs) -> Result<(), CliError> {
         (_, backup) => (Target::Latest, backup),
     };
     let store = args.place.open().await?;
+    store.require_secret_keys()?;
     let Selection { selected, warnings, .. } = Box::pin(select(&store, target, of_cluster)).await?;
     for warning in warnings {
         eprintln!("warning: {warning}");
