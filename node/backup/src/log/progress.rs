@@ -71,8 +71,8 @@ impl Progress {
 
     /// The sum of the last indexes of some shards, which grows whenever one of them ships an entry.
     pub(super) fn sum_of_last(&self, includes: impl Fn(u32) -> bool) -> u64 {
-        let included = self.shards.iter().filter(|(shard, _)| includes(**shard));
-        included.filter_map(|(_, spans)| spans.last()).fold(0, |sum, span| sum.wrapping_add(span.last))
+        let selected = self.shards.iter().filter(|(shard, _)| includes(**shard));
+        selected.filter_map(|(_, spans)| spans.last()).fold(0, |sum, span| sum.wrapping_add(span.last))
     }
 
     pub(super) fn add(&mut self, shard: u32, span: Span) {

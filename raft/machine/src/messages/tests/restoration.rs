@@ -155,6 +155,20 @@ fn what_authors_deleted_or_replaced_never_returns() {
 }
 
 #[test]
+fn an_author_s_deletion_counts_when_it_is_late_or_made_as_a_moderator() {
+    let mut shard = team(ThreadKind::Group);
+    let [late, moderated, other] = ["late", "moderated", "other"].map(|text| say(&mut shard, text));
+    let backup = shard.clone();
+    let op = DeleteMessage { id: moderated.id, actor: user("bob"), moderates: true, cluster_limits: None };
+    shard.run(op.into()).unwrap();
+    erase_old(&mut shard);
+    shard.now += 24 * 3_600_000;
+    shard.run(delete("bob", late.id)).unwrap();
+    let result = restore(&mut shard, batch_of(&backup));
+    assert_eq!((result.restored, result.deleted_by_authors), (vec![other.seq], 2));
+}
+
+#[test]
 fn invalid_rows_and_those_of_another_thread_are_refused() {
     let mut shard = team(ThreadKind::Group);
     say(&mut shard, "text");
