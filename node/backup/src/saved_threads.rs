@@ -14,7 +14,7 @@ use messenger_machine::cold::codec::{self, BlockRows};
 use messenger_machine::cold::salvage::Salvage;
 use messenger_machine::cold::{ColdReads, ColdTables};
 use messenger_machine::saved_threads;
-pub use messenger_machine::saved_threads::Choice;
+pub use messenger_machine::saved_threads::{Choice, title};
 use messenger_machine::tables::{TableError, Tables};
 use messenger_proto::asset::{AssetId, KeptAsset};
 use messenger_proto::cold::{ColdBlock, StoredBlock};

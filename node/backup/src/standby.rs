@@ -134,7 +134,10 @@ pub fn check_promotion(standby: &StandbyState, primary: Option<PrimaryState>, fo
     }
     if let Some(primary) = primary {
         // After the seals, the cut still advances, but only files can be missing.
-        let is_behind = if standby.is_lossless() {
+        let is_behind = if progress.is_sealed && primary.demoted_at.is_none_or(|at| at >= progress.cut) {
+            // The standby has not noticed yet that this demotion was cancelled.
+            true
+        } else if standby.is_lossless() {
             !force && progress.pending_files > 0
         } else {
             progress.cut < primary.shipped_until.max(progress.target)
@@ -144,8 +147,8 @@ pub fn check_promotion(standby: &StandbyState, primary: Option<PrimaryState>, fo
             None if is_behind => return Err(unavailable("The standby is applying the primary's last changes.")),
             _ if !force && primary.is_running && !progress.is_sealed => {
                 return Err(conflict(
-                    "The primary was running a few seconds ago. Run `messenger cluster demote` on it first. If it is lost, use \
-                     --force.",
+                    "The primary was running a few seconds ago. Run `messenger cluster demote` on it first. If it is lost, wait \
+                     until it has been silent for 22 seconds, or use --force.",
                 ));
             }
             Some(problem) if !force => {
@@ -172,7 +175,7 @@ mod tests {
     use messenger_proto::timeline::TimelineId;
 
     /// The results without and with `force`.
-    fn verdicts(progress: StandbyProgress, primary: Option<(u64, bool)>) -> [Option<ErrorCode>; 2] {
+    fn verdicts(progress: StandbyProgress, primary: Option<PrimaryState>) -> [Option<ErrorCode>; 2] {
         let standby = StandbyState {
             cluster: ClusterId([1; 16]),
             incarnation: None,
@@ -182,7 +185,6 @@ mod tests {
             progress,
             is_promoted: false,
         };
-        let primary = primary.map(|(until, is_running)| PrimaryState { shipped_until: Millis(until), is_running });
         [false, true].map(|force| check_promotion(&standby, primary, force).err().map(|refusal| refusal.code))
     }
 
@@ -209,7 +211,23 @@ mod tests {
             ("it has stopped", stopped, Some((90, false)), [rejected, None]),
             ("it is loading", at(0, 0), Some((50, false)), [rejected, rejected]),
         ] {
+            let demoted_at = progress.is_sealed.then_some(Millis(40));
+            let primary = primary.map(|(until, is_running)| PrimaryState {
+                shipped_until: Millis(until),
+                is_running,
+                demoted_at,
+            });
             assert_eq!(verdicts(progress, primary), expected, "{case}");
+        }
+    }
+
+    #[test]
+    fn the_seals_of_a_cancelled_demotion_do_not_permit_a_promotion() {
+        // In the second case, the primary accepted changes and was then demoted again.
+        for demoted_at in [None, Some(Millis(55))] {
+            let primary = PrimaryState { shipped_until: Millis(50), is_running: true, demoted_at };
+            let sealed = StandbyProgress { is_sealed: true, ..at(50, 50) };
+            assert_eq!(verdicts(sealed, Some(primary)), [Some(ErrorCode::Unavailable); 2]);
         }
     }
 }

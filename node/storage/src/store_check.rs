@@ -4,7 +4,7 @@
 //! Must not know: what the store holds.
 //! Invariants: it touches only a randomly named object, and creates no storage directory, which the wrong user would then own.
 
-use crate::objects::{self, Kept, Purpose, Unusable};
+use crate::objects::{self, Creator, Kept, Purpose, Unusable};
 use futures_util::TryStreamExt;
 use object_store::path::Path as Location;
 use object_store::{ObjectStore, ObjectStoreExt};
@@ -17,22 +17,24 @@ const WITHIN: Duration = Duration::from_secs(10);
 const RETRY_FOR: Duration = Duration::from_secs(2);
 const CONTENT: &str = "Written by `messenger config check --connect`. It is safe to delete this object.\n";
 
-/// Writes, reads, lists and deletes an object in a directory or in `s3://BUCKET/PREFIX`.
+/// Writes, reads, lists and deletes an object in a directory or in `s3://BUCKET/PREFIX`. Returns false if a bucket for backups denies
+/// the deletion, because nodes need not prune.
 ///
 /// # Errors
 /// [`Unusable`], with the operation that failed and the cause.
-pub async fn check(place: &str, purpose: Purpose) -> Result<(), Unusable> {
+pub async fn check(place: &str, purpose: Purpose) -> Result<bool, Unusable> {
     let name = format!("connection-check-{:016x}", rand::random::<u64>());
     let is_bucket = objects::bucket_of(place).is_some();
     if !is_bucket && !Path::new(place).exists() {
-        return can_create(Path::new(place), &name);
+        return can_create(Path::new(place), &name).map(|()| true);
     }
     let store = objects::open(place, Kept { purpose, tidy: true, patience: RETRY_FOR })?;
     let aws = objects::variable_prefix(purpose);
     let advice =
         format!("; check the bucket, and {aws}ACCESS_KEY_ID, {aws}SECRET_ACCESS_KEY, {aws}REGION and {aws}ENDPOINT");
     let advice = if is_bucket { advice.as_str() } else { "" };
-    exercise(&*store, &name).await.map_err(|why| Unusable(format!("{place}: {why}{advice}")))
+    let may_deny = is_bucket && matches!(purpose, Purpose::Backups);
+    exercise(&*store, &name, may_deny).await.map_err(|why| Unusable(format!("{place}: {why}{advice}")))
 }
 
 /// A node creates a missing directory when it starts.
@@ -48,12 +50,18 @@ fn can_create(directory: &Path, name: &str) -> Result<(), Unusable> {
     })
 }
 
-async fn exercise(store: &dyn ObjectStore, name: &str) -> Result<(), String> {
+async fn exercise(store: &dyn ObjectStore, name: &str, may_deny_deletion: bool) -> Result<bool, String> {
     let (folder, object) = (Location::from(name), Location::from(format!("{name}/object")));
-    step("write", store.put(&object, CONTENT.into())).await?;
+    step("write", Creator::default().create(store, &object, CONTENT.into())).await?;
     let read = step("read", async { store.get(&object).await?.bytes().await }).await;
     let listed = step("list", store.list(Some(&folder)).try_collect::<Vec<_>>()).await;
-    let deleted = step("delete", store.delete(&object)).await;
+    let delete = async {
+        match store.delete(&object).await {
+            Err(error) if may_deny_deletion && objects::is_denied(&error) => Ok(false),
+            deleted => deleted.map(|()| true),
+        }
+    };
+    let deleted = step("delete", delete).await;
     if read? != CONTENT.as_bytes() {
         return Err("a test object was read back with different content".into());
     }

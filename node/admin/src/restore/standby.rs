@@ -14,7 +14,7 @@ use axum::extract::State;
 use axum::http::Uri;
 use axum::response::Response;
 use futures_util::future::join_all;
-use messenger_backup::log::{is_shipped_after, observe_primary};
+use messenger_backup::log::{is_shipped_after, observe_primary, record_demotion};
 use messenger_backup::standby::{check_promotion, run_on_all};
 use messenger_backup::timelines::Location;
 use messenger_base::api::error::ApiError;
@@ -161,7 +161,10 @@ async fn demote(State(context): State<Opaque<AdminContext>>, _: Named) -> Result
     }
     context.meta.decide(MetaCommand::SetDemoted(SetDemoted { is_demoted: true }), AdminContext::deadline()).await?;
     run_on_all(&context.router, &SealShard { is_sealed: true }, AdminContext::deadline()).await?;
-    json(&Demoted { sealed_at: Rfc3339(context.now()) })
+    let sealed_at = context.now();
+    let recorded = record_demotion(&context.locations, &state, sealed_at, true).await;
+    recorded.map_err(|error| ApiError::new(ErrorCode::Unavailable, error.to_string()))?;
+    json(&Demoted { sealed_at: Rfc3339(sealed_at) })
 }
 
 /// `GET /admin/standby/demote?sealed_at=TIME`
@@ -189,6 +192,13 @@ async fn cancel(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri)
     if state.restore.is_some() {
         return Err(conflict("The cluster is not demoted.".into()));
     }
+    let unknown = |error: String| conflict(format!("{error}. If the standby has not been promoted, use --force."));
+    if state.is_demoted()
+        && let Err(error) = record_demotion(&context.locations, &state, context.now(), false).await
+        && !force
+    {
+        return Err(unknown(error.to_string()));
+    }
     for location in &context.locations {
         let state = &state;
         match location.with_records(|records| async move { records.owner(state).await }).await {
@@ -197,9 +207,7 @@ async fn cancel(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri)
                     "The standby has been promoted: {location} belongs to a later timeline."
                 )));
             }
-            Err(error) if !force => {
-                return Err(conflict(format!("{error}. If the standby has not been promoted, use --force.")));
-            }
+            Err(error) if !force => return Err(unknown(error.to_string())),
             _ => {}
         }
     }

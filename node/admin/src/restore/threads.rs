@@ -78,6 +78,9 @@ pub(super) async fn step(
 
 fn check_cluster(context: &AdminContext, secret: &str) -> Result<(), Problem> {
     let record = context.record.borrow().clone();
+    if record.standby().is_some() {
+        return Err(conflict("The cluster is a standby. Restore the threads on its primary.".into()));
+    }
     if record.is_unconfirmed() {
         return Err(conflict(
             "The cluster is restoring a backup, or waits for `messenger cluster confirm-restore`.".into(),

@@ -15,6 +15,7 @@
 //! | `progress/…` | The ranges that each node has shipped; see `records.rs` |
 //! | `files/FILE.PART` | A part of a new file, or a new segment of cold history |
 //! | `audit/NODE-LOG/…` | Records of a node's audit log, also without a continuous backup |
+//! | `demoted-TIME`, `resumed-TIME` | The cluster was demoted, or accepts changes again |
 //! | `damaged-ID` | The scrubber found this backup damaged while it was the newest. Up to release 0.5.0, `damaged` held the id. |
 
 mod audit;
@@ -37,7 +38,7 @@ mod timeline;
 
 pub(super) use audit::{CopyState, Uploads, audit, shipped_after};
 pub use audit_records::{AuditReader, AuditWriter};
-pub use follow::{Follower, PrimaryState, is_shipped_after, observe_primary};
+pub use follow::{Follower, PrimaryState, is_shipped_after, observe_primary, record_demotion};
 pub use history::{History, Window, has_gap};
 pub use idle::IdleRounds;
 pub use parts::CopyBeforeDeletion;
@@ -193,7 +194,10 @@ fn is_obsolete(object: &ObjectMeta, oldest: &BTreeMap<String, u64>) -> bool {
         [_, cluster, FILES, _] | [_, cluster, AUDIT, _, _] => {
             (cluster, u64::try_from(object.last_modified.timestamp_millis()).ok(), STORE_SKEW_MS)
         }
-        [_, cluster, mark] => (cluster, marked_by(mark).map(|backup| super::begun_at(backup).0), NODE_SKEW_MS),
+        [_, cluster, mark] => {
+            let demotion = follow::demotion::parse(mark).map(|(time, _)| time);
+            (cluster, marked_by(mark).map(|backup| super::begun_at(backup).0).or(demotion), NODE_SKEW_MS)
+        }
         _ => return false,
     };
     written.is_some_and(|written| oldest.get(cluster).is_none_or(|oldest| written.saturating_add(skew) < *oldest))

@@ -57,6 +57,8 @@ const OBJECTS: &[&[Part]] = &[
     &[Is("history"), KEYED, Id],
     &[Is("log"), Cluster, Is("damaged")],
     &[Is("log"), Cluster, Joined(&Is("damaged"), '-', &Id)],
+    &[Is("log"), Cluster, Joined(&Is("demoted"), '-', &Digits)],
+    &[Is("log"), Cluster, Joined(&Is("resumed"), '-', &Digits)],
     &[Is("log"), Cluster, Is("segments"), Joined(&Digits, '-', &Hex(&[16]))],
     &[Is("log"), Cluster, Is("progress"), Numbers],
     &[Is("log"), Cluster, Is("progress"), HOUR, Numbers],

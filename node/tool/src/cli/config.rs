@@ -142,8 +142,10 @@ pub(super) fn purpose_of(key: &str) -> Purpose {
 
 /// Tests a storage location, and describes the result.
 pub(super) async fn test_store(key: &str, place: &str) -> Result<String, CliError> {
-    store_check::check(place, purpose_of(key)).await.map_err(|error| CliError::Config(format!("{key}: {error}")))?;
-    Ok(format!("{key}: {place} is writable"))
+    let checked = store_check::check(place, purpose_of(key)).await;
+    let can_delete = checked.map_err(|error| CliError::Config(format!("{key}: {error}")))?;
+    let limit = if can_delete { "" } else { ", but denies deletions, so another host must prune it" };
+    Ok(format!("{key}: {place} is writable{limit}"))
 }
 
 /// Signs in to the mail server, if one is configured, and describes the result.

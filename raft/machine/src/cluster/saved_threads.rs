@@ -125,6 +125,12 @@ pub fn thread(tables: &dyn Tables, thread: ThreadId) -> Result<Option<SavedThrea
     }))
 }
 
+/// The title of a saved thread, which is the name of a channel.
+#[must_use]
+pub fn title(saved: &SavedThread) -> Option<String> {
+    rows::decode::<ThreadKey>(saved.row.clone()).ok()?.title
+}
+
 /// The next messages that have content. The batch is empty only at the end of the thread.
 ///
 /// # Errors

@@ -194,11 +194,11 @@ fn delete(step: &mut Step<'_>, op: &DeleteMessage) -> Result<Outcome, Stop> {
     let is_over = row.meta.deleted || disappear::is_over(row.expires_at, step.now);
     let deleted = DeletedMessage { thread: key.thread, sender: row.meta.sender.clone() };
     match in_time {
-        Err(_) if can_restore && row.meta.deleted => stay_deleted(step, key, &row, reason)?,
+        Err(_) if can_restore && row.meta.deleted => super::restoration::record_reason(step, key, &row, reason)?,
         // It says nothing any more, and is as good as deleted.
         Err(_) if is_over => {}
         Err(late) => return Err(late),
-        Ok(()) if row.meta.deleted => stay_deleted(step, key, &row, reason)?,
+        Ok(()) if row.meta.deleted => super::restoration::record_reason(step, key, &row, reason)?,
         Ok(()) => take_away(step, key, row, reason)?,
     }
     if !step.has(Feature::AuditSearch) {
@@ -216,25 +216,6 @@ fn check_moderator(step: &Step<'_>, thread: ThreadId, actor: &UserId) -> Result<
         return Ok(());
     }
     refuse(ErrorCode::Forbidden, "only the sender and group admins may delete a message")
-}
-
-/// A message that disappeared may be sent again; one that somebody deleted as well may not, nor be restored if its sender did.
-fn stay_deleted(
-    step: &mut Step<'_>,
-    key: MessageKey,
-    row: &MessageRow,
-    reason: DeletionReason,
-) -> Result<(), TableError> {
-    let at = EventKey { thread: key.thread, seq: row.meta.changed };
-    let mut event = rows::expect(&step.rows, &at)?;
-    let is_final = reason == DeletionReason::Sender && step.has(Feature::ThreadRestore);
-    if let ThreadEventBody::Deleted(deleted) = &mut event.body
-        && (deleted.reason == DeletionReason::Expired || is_final)
-    {
-        deleted.reason = reason;
-        step.put(&at, &event);
-    }
-    Ok(())
 }
 
 /// Takes away what a message says, with the event of it.

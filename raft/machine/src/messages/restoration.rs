@@ -37,6 +37,7 @@ use crate::users::rows::seen_version::SeenVersionKey;
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
 use messenger_proto::event::{Resent, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId};
 use messenger_proto::import::{HistoryImported, ImportedSpan};
 use messenger_proto::model::DeletionReason;
@@ -108,6 +109,26 @@ fn judge(
         row.extras.get_or_insert_default().replies = Some(replies);
     }
     Ok(Verdict::Restore(Box::new(row)))
+}
+
+/// Records another deletion of a tombstone. A message that has disappeared can be sent again, unless someone also deletes it. One
+/// that its sender deletes cannot be restored.
+pub(super) fn record_reason(
+    step: &mut Step<'_>,
+    key: MessageKey,
+    row: &MessageRow,
+    reason: DeletionReason,
+) -> Result<(), Stop> {
+    let at = EventKey { thread: key.thread, seq: row.meta.changed };
+    let mut event = rows::expect(&step.rows, &at)?;
+    let is_final = reason == DeletionReason::Sender && step.has(Feature::ThreadRestore);
+    if let ThreadEventBody::Deleted(deleted) = &mut event.body
+        && (deleted.reason == DeletionReason::Expired || is_final)
+    {
+        deleted.reason = reason;
+        step.put(&at, &event);
+    }
+    Ok(())
 }
 
 fn is_related(key: MessageKey, row: &Row) -> bool {

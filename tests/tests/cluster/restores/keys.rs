@@ -58,6 +58,9 @@ async fn protected_backups_survive_a_key_change_and_are_pruned_elsewhere() {
     let section =
         format!("place = '{place}'\nkey_file = '{public}'\noperator = '../keys/dana'\ncontinuous_seconds = 1");
     fs::write(cluster.config(1), format!("{config}\n[backup]\n{section}\n")).expect("the file is writable");
+    let mut check = std::process::Command::new(messenger_tests::cluster::binary::messenger());
+    check.args(["config", "check", "--connect", "--config"]).arg(cluster.config(1)).envs(on_node.clone());
+    assert!(stdout(&check.output().expect("the command runs")).contains("denies deletions"));
     cluster.restart(1);
     let ann = cluster.device(1, "ann", "tablet");
     let thread = ann.one_to_one("bob").await;

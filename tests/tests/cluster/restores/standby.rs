@@ -32,8 +32,10 @@ async fn a_switchover_after_a_split_loses_nothing_and_the_old_site_follows() {
     standby.refuses(1, &["promote"], "cluster demote");
 
     primary.does(1, &["demote"]);
+    standby.wait_followed();
     primary.does(1, &["demote", "--cancel"]);
     sent.push(ann.send(&thread, "just before the switchover").await);
+    standby.refuses(1, &["promote"], "cluster demote");
     primary.does(1, &["demote"]);
     for _ in 0..2 {
         let said = standby.does(1, &["promote"]);

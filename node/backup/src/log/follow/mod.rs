@@ -8,10 +8,12 @@
 //! Invariants: the location is only read. A target is recorded before any of its entries is applied, and the shards store their
 //! positions, so a new leader continues the round, and two leaders at once are harmless.
 
+pub(super) mod demotion;
 mod files;
 mod inbox;
 mod shipped;
 
+pub use demotion::record_demotion;
 pub use shipped::{PrimaryState, is_shipped_after, observe_primary};
 
 use super::super::standby::run_on_all;
@@ -211,9 +213,12 @@ impl Round<'_> {
                 Err(retry) => return Err(retry),
             }
         }
-        progress.is_sealed = shards.iter().all(|shard| shard.is_sealed);
+        let has_seals = shards.iter().all(|shard| shard.is_sealed);
+        let demoted_at = demotion::demoted_at(self.store, shipped::origin(self.standby));
+        progress.is_sealed = has_seals && within(REQUEST_WITHIN, demoted_at).await?.is_some_and(|at| at < progress.cut);
         progress.pending_files = shards.iter().map(|shard| shard.files.len() as u32).sum();
-        let is_settled = progress.pending_files == 0 && progress.problem.is_none();
+        // A demotion can be cancelled before anything more is shipped.
+        let is_settled = progress.pending_files == 0 && progress.problem.is_none() && !has_seals;
         if progress != *known {
             self.follower.decide(MetaCommand::ReportStandby(progress)).await?;
         }

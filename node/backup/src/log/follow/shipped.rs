@@ -116,6 +116,8 @@ pub struct PrimaryState {
     pub shipped_until: Millis,
     /// One of its nodes has recently recorded that it is serving.
     pub is_running: bool,
+    /// The time of its last demotion, unless that was cancelled.
+    pub demoted_at: Option<Millis>,
 }
 
 /// Reads the state of a standby's primary.
@@ -134,7 +136,8 @@ pub async fn observe_primary(
         let newest = |shard: u32| shipped.spans(shard).last().map_or(0, |span| span.last);
         let applied: Vec<u64> = (0..record.shards.len() as u32).map(newest).collect();
         let is_running = runs.iter().any(|run| run.is_recent(now));
-        Ok(PrimaryState { shipped_until: cutoff(&shipped, &applied), is_running })
+        let demoted_at = super::demotion::demoted_at(&store, origin(standby)).await?;
+        Ok(PrimaryState { shipped_until: cutoff(&shipped, &applied), is_running, demoted_at })
     })
     .await
 }

@@ -74,8 +74,11 @@ impl RestoreOptions {
         if let Some(place) = &restore {
             let store = KeyArgs { key_file: self.key_file.clone() }.open_as_of(place, self.as_of.as_ref()).await?;
             require_backup(&store, None).await?;
-            require_usable(backups.unwrap_or(place), self.node_key_file.as_deref().or(self.key_file.as_deref()))
-                .await?;
+            // Only the nodes may have credentials for another bucket.
+            if backups.is_none_or(|backups| backups == place || bucket_of(backups).is_none()) {
+                let node_key = self.node_key_file.as_deref().or(self.key_file.as_deref());
+                require_usable(backups.unwrap_or(place), node_key).await?;
+            }
             if bucket_of(place).is_some() {
                 variables.extend(bucket_variables(variable_prefix(Purpose::Backups)));
             }

@@ -71,6 +71,8 @@ fn thread_choice(text: &str) -> Result<Choice, &'static str> {
 #[derive(Debug, Default, Serialize)]
 struct Report {
     thread_id: String,
+    /// The title in the backup.
+    title: Option<String>,
     /// `live`, `deleted` or `erased`, before the restore.
     condition: Option<&'static str>,
     members: u32,
@@ -93,7 +95,8 @@ impl Report {
 
     fn print(&self, verb: &str) {
         let Self { thread_id, members, restored, files, present, .. } = self;
-        outln!("{thread_id}: {verb} {restored} messages and {files} files; {present} were still present");
+        let title = self.title.as_ref().map(|title| format!(" \"{}\"", title.escape_debug())).unwrap_or_default();
+        outln!("{thread_id}{title}: {verb} {restored} messages and {files} files; {present} were still present");
         if let Some(why) = &self.refused {
             outln!("  refused: {why}");
         } else if let Some(condition) = self.condition.filter(|condition| *condition != "live") {
@@ -129,7 +132,7 @@ async fn chosen(saved: &mut SavedThreads<'_>, args: &RestoreThreadsArgs) -> Resu
         let name = match &choice {
             Choice::Thread(thread) => format!("--thread {thread}"),
             Choice::Channel(name) => format!("--thread '#{name}'"),
-            Choice::User(_) => "--user".to_owned(),
+            Choice::User(_) => "--user, which takes an id and not a username,".to_owned(),
             Choice::Tenant(_) => "--tenant".to_owned(),
         };
         if existing.is_empty() {

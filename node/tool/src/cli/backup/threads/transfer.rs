@@ -98,6 +98,7 @@ impl Transfer<'_> {
         report: &mut Report,
     ) -> Result<(), CliError> {
         let Some(saved) = self.saved.thread(thread).await? else { return Ok(()) };
+        report.title = messenger_backup::saved_threads::title(&saved);
         let (condition, members) = self.destination.members(thread, &saved, true).await?;
         (report.condition, report.members) = (Some(condition.as_str()), members);
         // This also keeps the command from reviving a thread of an erased tenant that a legal hold has preserved.
