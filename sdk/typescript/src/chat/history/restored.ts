@@ -12,7 +12,7 @@ export const restores = new WeakMap<Engine, number>();
 
 /** Discards the stored deletions of a readable thread between two ids. */
 export async function discardDeletions({ cache }: Engine, id: string, after: string, before: string): Promise<void> {
-  for (let end = before; end > after; ) {
+  for (let end = before; end > after;) {
     const page = await cache.history(id, 100, end);
     const gone = page.filter((message) => message.id > after && isGone(message));
     await cache.tables.write(

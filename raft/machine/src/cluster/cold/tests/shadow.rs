@@ -27,7 +27,7 @@ fn offloaded(shard: &Shard) -> Option<ColdShard> {
     }
     CHECKS_LEFT.set(CHECKS_LEFT.get().checked_sub(1)?);
     let row = rows::get(&shard.tables, &ShardKey).ok()??;
-    if row.has_cold || row.extent.is_some() || row.load.as_ref().is_some_and(|load| !load.whole) {
+    if row.has_cold || row.is_sealed || row.extent.is_some() || row.load.as_ref().is_some_and(|load| !load.whole) {
         return None;
     }
     let mut cold = ColdShard::of(shard);
