@@ -213,9 +213,13 @@ class Scenario:
         admin, member = self.token("bench-admin"), self.token("bench-member")
         accepted: dict[str, set[str]] = {self.primary.group(admin): set() for _ in range(THREADS)}
 
+        def send_to(thread: str) -> None:
+            accepted[thread].update(filter(None, [self.primary.send(admin, thread, len(accepted[thread]) + 1)]))
+
         def send_to_all() -> None:
-            for thread, messages in accepted.items():
-                messages.update(filter(None, [self.primary.send(admin, thread, len(messages) + 1)]))
+            # A demoted primary retries each send for several seconds before it rejects it.
+            with ThreadPoolExecutor(THREADS) as senders:
+                list(senders.map(send_to, accepted))
 
         with ThreadPoolExecutor() as pool, running([self.primary.binary, *self.load(started, 3600)], stdout=subprocess.DEVNULL):
             until = time.monotonic() + min(20, self.settings["seconds"])
