@@ -20,6 +20,9 @@ use tokio::time::Instant;
 
 /// Bytes of a response body that are read.
 const RESPONSE_MAX: usize = 128 << 10;
+/// The time for which an idle connection is reused. Common servers close one after two to five seconds, and a request that is sent
+/// at that moment fails. Some requests, such as interactions, are not retried.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The policy of a job that calls [`WebhookSender::callback`], which supplies the longer delays of the retry schedule.
 pub const CALLBACK_POLICY: Policy = Policy {
@@ -135,7 +138,7 @@ impl SenderSettings {
     fn client(&self) -> Result<&Client, OutboundError> {
         let build = || {
             let builder = http_client::guarded(&self.authorities, self.hosts.clone(), Arc::clone(&self.names));
-            builder.build().map_err(|error| http_client::explained(&error))
+            builder.pool_idle_timeout(IDLE_TIMEOUT).build().map_err(|error| http_client::explained(&error))
         };
         let unavailable = |why: &String| OutboundError::Failed(format!("the HTTP client is unavailable: {why}"));
         self.client.get_or_init(build).as_ref().map_err(unavailable)

@@ -63,6 +63,8 @@ impl Transport {
             .redirect(Policy::none())
             .connect_timeout(CONNECTED_WITHIN)
             .timeout(ANSWERED_WITHIN)
+            // A provider can close an idle connection just as a request is sent on it, and a code cannot be sent twice.
+            .pool_max_idle_per_host(0)
             .user_agent("messenger");
         let client = if is_local { client.no_proxy() } else { client };
         Ok(Self { client: client.build()?, is_local })
@@ -106,6 +108,27 @@ impl<'c> AsyncHttpClient<'c> for Transport {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+
+    #[tokio::test]
+    async fn a_request_succeeds_although_the_provider_closes_idle_connections() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}/", listener.local_addr().unwrap());
+        tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                let mut lines = BufReader::new(stream).lines();
+                while lines.next_line().await.unwrap().is_some_and(|line| !line.is_empty()) {}
+                lines.get_mut().write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").await.unwrap();
+                // The connection closes at the moment when a second request arrives.
+                tokio::spawn(async move { lines.next_line().await });
+            }
+        });
+        let transport = Transport::new(&url).unwrap();
+        for _ in 0..3 {
+            let request = http::Request::post(&url).body(Vec::new()).unwrap();
+            assert_eq!(transport.send(request).await.unwrap().status(), 200);
+        }
+    }
 
     #[test]
     fn nothing_goes_unencrypted_beyond_this_machine() {
