@@ -132,6 +132,17 @@ pub fn check_promotion(standby: &StandbyState, primary: Option<PrimaryState>, fo
     if progress.target.0 == 0 {
         return Err(conflict("The standby has not begun to follow the log. `messenger cluster status` shows why."));
     }
+    if primary.is_none() && !force {
+        let shards = if standby.is_consistent() {
+            ""
+        } else {
+            " The standby's shards are also at different times, so thread lists, access and file references may disagree."
+        };
+        return Err(conflict(format!(
+            "The backup location is unavailable, so the standby can neither check nor stop the primary. Restore the connection \
+             to the location, or make sure that the primary is stopped and use --force.{shards}"
+        )));
+    }
     if let Some(primary) = primary {
         // After the seals, the cut still advances, but only files can be missing.
         let is_behind = if progress.is_sealed && primary.demoted_at.is_none_or(|at| at >= progress.cut) {
@@ -161,8 +172,8 @@ pub fn check_promotion(standby: &StandbyState, primary: Option<PrimaryState>, fo
     }
     if !force && !standby.is_consistent() {
         return Err(conflict(
-            "The standby's shards are at different times, so thread lists, access and file references may disagree. Restore \
-             the connection to the backup location, or use --force.",
+            "The standby's shards are at different times, so thread lists, access and file references may disagree. Wait \
+             until it has applied more of the log, or use --force.",
         ));
     }
     Ok(())
@@ -199,7 +210,8 @@ mod tests {
         let stopped = StandbyProgress { problem: Some("a gap".into()), ..at(50, 50) };
         for (case, progress, primary, expected) in [
             ("the primary is down", at(50, 50), Some((50, false)), [None, None]),
-            ("the location is down too", at(50, 50), None, [None, None]),
+            ("the location is down too", at(50, 50), None, [rejected, None]),
+            ("the demotion may have been cancelled", sealed.clone(), None, [rejected, None]),
             ("the primary is running", at(50, 50), Some((50, true)), [rejected, None]),
             ("it is demoted", sealed.clone(), Some((60, true)), [None, None]),
             ("files are missing", StandbyProgress { pending_files: 1, ..sealed }, Some((50, true)), [waits, None]),

@@ -120,7 +120,8 @@ impl Location {
     }
 
     /// Records the cluster's timeline, unless another cluster with an older one is still serving. The nodes of that cluster then delete
-    /// nothing, and stop.
+    /// nothing, and stop. A promoted standby always uses `force`, so that it fences its old primary even in a location that was
+    /// unavailable during the promotion.
     ///
     /// # Errors
     /// [`LocationError`].
@@ -128,7 +129,7 @@ impl Location {
         self.with_records(|records| async move {
             match records.owner(record).await? {
                 Some(owner) if !owner.precedes(record) => return Ok(Takeover::Done),
-                Some(owner) if !owner.is_of(record) && !force => {
+                Some(owner) if !owner.is_of(record) && !force && !was_promoted(record) => {
                     let runs = records.other_runs(record).await?;
                     if let Some(last) = runs.iter().filter(|run| run.is_recent(now)).map(|run| run.at).max() {
                         return Ok(if last > record.timeline().began_at.0 {
@@ -144,6 +145,12 @@ impl Location {
         })
         .await
     }
+}
+
+/// Whether the cluster was a standby, and an operator has made it replace its primary.
+#[must_use]
+pub fn was_promoted(record: &ClusterState) -> bool {
+    record.standby_state().is_some_and(|standby| standby.is_promoted)
 }
 
 /// The backup location among a node's locations.
@@ -228,4 +235,50 @@ pub async fn confirm(
     }
     meta.decide(MetaCommand::ConfirmRestore(ConfirmRestore {}), deadline).await?;
     Ok(true)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use messenger_proto::ids::{NodeId, RunId};
+    use messenger_proto::meta::Run;
+    use messenger_proto::standby::{StandbyProgress, StandbyState};
+    use messenger_proto::timeline::{Timeline, TimelineCause, TimelineId};
+    use messenger_raft::types::RunProgress;
+    use messenger_storage::timeline_records::RunRecord;
+
+    #[tokio::test]
+    async fn only_a_promoted_standby_fences_a_running_cluster_without_force() {
+        let directory = tempfile::tempdir().unwrap();
+        let config: BackupConfig = serde_json::from_value(serde_json::json!({ "place": directory.path() })).unwrap();
+        let (locations, now) = (Location::configured(None, Some(&config)), Millis(200));
+        let records = backup_store(&locations).await.unwrap().timeline_records();
+        let old = messenger_fixtures::cluster_state();
+        let progress = RunProgress { run: Run { number: 1, id: RunId([1; 16]) }, synced: 1 };
+        records.set_owner(&old).await.unwrap();
+        records.record_run((&old, NodeId(1)), &RunRecord::new(progress, now, true), None).await.unwrap();
+
+        let mut new = ClusterState { cluster: ClusterId([2; 16]), ..old.clone() };
+        new.history.get_or_insert_default().timelines.push(Timeline {
+            id: TimelineId([2; 16]),
+            parent: Some(old.timeline().id),
+            cause: TimelineCause::Promotion,
+            began_at: Millis(100),
+            branched_at: Millis(50),
+        });
+        assert_eq!(locations[0].take_over(&new, now, false).await.unwrap(), Takeover::InUse);
+        assert!(!records.owner(&old).await.unwrap().unwrap().supersedes(&old));
+
+        new.history.get_or_insert_default().standby = Some(StandbyState {
+            cluster: old.cluster,
+            incarnation: old.incarnation,
+            timeline: old.timeline().id,
+            base_began_at: Millis(10),
+            base_ended_at: Millis(20),
+            progress: StandbyProgress::default(),
+            is_promoted: true,
+        });
+        assert_eq!(locations[0].take_over(&new, now, false).await.unwrap(), Takeover::Done);
+        assert!(records.owner(&old).await.unwrap().unwrap().supersedes(&old));
+    }
 }

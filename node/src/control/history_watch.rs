@@ -9,7 +9,7 @@
 //! detection. An unavailable location does not stop the node, but nothing is deleted there until it has been compared.
 
 use futures_util::future::{join_all, select_all};
-use messenger_backup::timelines::{Location, LocationError, Takeover};
+use messenger_backup::timelines::{Location, LocationError, Takeover, was_promoted};
 use messenger_base::api::time::Rfc3339;
 use messenger_base::readiness::Readiness;
 use messenger_base::rpc::meta::MetaClient;
@@ -262,8 +262,8 @@ impl HistoryWatch {
                     return Err(Interrupted::Stop(Stop::Superseded(superseded(location, &owner, &record))));
                 }
             }
-            // Only a restore or its confirmation takes a location from another cluster.
-            Some(owner) if !owner.is_of(&record) && record.is_unconfirmed() => {}
+            // Only a restore, its confirmation or a promotion takes a location from another cluster.
+            Some(owner) if !owner.is_of(&record) && record.is_unconfirmed() && !was_promoted(&record) => {}
             Some(owner) if !owner.precedes(&record) => {}
             _ => {
                 if location.take_over(&record, self.clock.agreed(), false).await? != Takeover::Done {

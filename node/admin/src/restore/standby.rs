@@ -2,8 +2,8 @@
 //!
 //! Owns: `/admin/standby`, and the order of the steps.
 //! Must not know: how the log is followed, or what a shard changes.
-//! Invariants: every request can be repeated, and continues an interrupted one. The old primary is fenced before a client is served,
-//! unless its locations are unavailable.
+//! Invariants: every request can be repeated, and continues an interrupted one. Unless the request is forced, the old primary is
+//! fenced in the backup location before a client is served.
 
 use super::{conflict, record};
 use crate::AdminContext;
@@ -67,15 +67,22 @@ async fn promote(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri
     let mut locations = context.locations.clone();
     if let Some(standby) = state.standby().filter(|standby| !standby.is_promoted) {
         if let Some(why) = Box::pin(begin(&context, (&state, standby), force)).await? {
-            warnings.push(format!("the old primary is not fenced, so make sure that it is stopped: {why}"));
+            warnings.push(format!("the old primary is not fenced yet, so make sure that it is stopped: {why}"));
             locations.retain(|location| matches!(location, Location::Files(_)));
         }
         state = record(&context).await?;
     }
     if let Some(standby) = state.standby() {
         let fences: Vec<_> = locations.iter().map(|location| location.take_over(&state, context.now(), true)).collect();
-        for error in join_all(fences).await.into_iter().filter_map(Result::err) {
-            warnings.push(format!("the old primary is not fenced, because {error}"));
+        for (location, fenced) in locations.iter().zip(join_all(fences).await) {
+            let Err(error) = fenced else { continue };
+            if !force && matches!(location, Location::Backups(_)) {
+                return Err(conflict(format!(
+                    "The promotion has begun, but cannot stop the old primary, because {error}. Repair the location and run the \
+                     command again, or make sure that the old primary is stopped and use --force."
+                )));
+            }
+            warnings.push(format!("the old primary is not fenced yet, because {error}"));
         }
         warnings.extend(Box::pin(finish(&context, (&state, standby), confirms)).await?);
         state = record(&context).await?;
@@ -104,13 +111,21 @@ async fn begin(
     let (primary, mut local) = (observed.as_ref().ok().copied(), context.record.clone());
     let is_ready = |state: &Arc<ClusterState>| {
         let Some(standby) = state.standby().filter(|standby| !standby.is_promoted) else { return true };
-        // Without the location, the round may still end with the entries that are downloaded.
-        check_promotion(standby, primary, force).err().is_none_or(|it| primary.is_some() && !it.code.retryable())
+        if primary.is_none() {
+            // Without the location, the round may still end with the entries that are downloaded.
+            return standby.is_consistent();
+        }
+        check_promotion(standby, primary, force).err().is_none_or(|it| !it.code.retryable())
     };
     drop(timeout(CATCH_UP_WITHIN, local.wait_for(is_ready)).await);
     let current = record(context).await?;
     if let Some(standby) = current.standby().filter(|standby| !standby.is_promoted) {
-        check_promotion(standby, primary, force)?;
+        if let Err(mut refusal) = check_promotion(standby, primary, force) {
+            if let Err(error) = &observed {
+                refusal.detail = format!("{} The location's error: {error}", refusal.detail);
+            }
+            return Err(refusal.into());
+        }
         let begin =
             BeginPromotion { timeline: TimelineId(rand::random()), allows_inconsistency: !standby.is_consistent() };
         match context.meta.decide(MetaCommand::BeginPromotion(begin), AdminContext::deadline()).await {

@@ -23,8 +23,8 @@ pub(super) const PROMOTE_EXAMPLES: &str = "Examples:
 Run this on the standby. It applies the rest of the shipped log, starts a new timeline, fences the old primary and admits
 users. It cannot be undone. For a switchover that loses nothing, first run `messenger cluster demote` on the primary.
 
-The command exits with status 9 if the primary was running in the last 22 seconds and is not demoted. See
-docs/operating/backups/standby.md.";
+The command exits with status 9 if the primary was running in the last 22 seconds and is not demoted, or if the backup
+location is unavailable. See docs/operating/backups/standby.md.";
 
 pub(super) const DEMOTE_EXAMPLES: &str = "Examples:
   messenger cluster demote
@@ -38,7 +38,7 @@ const POLL_EVERY: Duration = Duration::from_millis(500);
 
 #[derive(Debug, Args)]
 pub(super) struct PromoteArgs {
-    /// Promote even if the primary may be running, which then stops, or if the standby has stopped following
+    /// Promote even if the primary may be running, the backup location is unavailable, or the standby has stopped following
     #[arg(long)]
     force: bool,
     /// Admit no users until `messenger cluster confirm-restore`
