@@ -29,6 +29,11 @@ const SHIP_WITHIN: Duration = Duration::from_mins(15);
 const FINISH_WITHIN: Duration = Duration::from_secs(5);
 /// The time between two shipments of a demoted cluster.
 const DEMOTED_EVERY: Duration = Duration::from_secs(1);
+/// A node whose shards apply this many entries in the first half of an interval ships them at once. That halves a standby's lag
+/// under load, and adds no request while the cluster is quiet.
+const BUSY_ENTRIES: u64 = 50;
+/// The shortest time between two shipments of a busy node, unless a segment is full.
+const BUSY_EVERY_MIN: Duration = Duration::from_secs(1);
 /// The number of intervals after which followers ship the entries that their leader has not.
 const LEADER_INTERVALS: u32 = 2;
 
@@ -87,21 +92,36 @@ async fn within<T>(limit: Duration, work: impl Future<Output = Result<T, String>
     timeout(limit, work).await.map_err(|_| "the backup location did not respond in time".to_owned())?
 }
 
+/// Waits until the next shipment is due. `new_entries` counts the entries that were applied since the last one `began`.
+async fn wait_until_due(began: Instant, every: Duration, new_entries: impl FnOnce() -> u64) {
+    sleep_until(began + (every / 2).max(BUSY_EVERY_MIN)).await;
+    if new_entries() < BUSY_ENTRIES {
+        sleep_until(began + every).await;
+    }
+}
+
 impl Worker {
     async fn follow_log(&self) {
         let every = Duration::from_secs(self.config.continuous_seconds.into());
         loop {
-            let next = Instant::now() + every;
+            let (began, applied) = (Instant::now(), self.applied());
             match within(SHIP_WITHIN, self.ship(&self.host.replicas(), every * LEADER_INTERVALS)).await {
                 Ok(true) => continue,
                 Ok(false) => {}
                 Err(why) => self.report(&why),
             }
             tokio::select! {
-                () = sleep_until(next) => {}
+                () = wait_until_due(began, every, || self.applied().saturating_sub(applied)) => {}
                 () = self.demoted() => {}
             }
         }
+    }
+
+    /// The sum of the applied indexes of this node's shards. The meta group's log is not shipped.
+    fn applied(&self) -> u64 {
+        let replicas = self.host.replicas();
+        let shards = replicas.iter().filter(|replica| replica.group().shard().is_some());
+        shards.map(|replica| replica.applied_index().0).sum()
     }
 
     /// Resolves soon if the cluster is demoted, because a switchover waits for its last shipments.
@@ -160,5 +180,21 @@ impl Worker {
     async fn copy_files(&self) -> Result<(), String> {
         let Some(store) = self.store.get() else { return Ok(()) };
         self.shipper.copy_files(store).await.map_err(|error| error.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_busy_node_ships_after_half_an_interval() {
+        for (every, entries, expected) in
+            [(10, 0, 10), (10, BUSY_ENTRIES - 1, 10), (10, BUSY_ENTRIES, 5), (1, BUSY_ENTRIES, 1)]
+        {
+            let began = Instant::now();
+            wait_until_due(began, Duration::from_secs(every), || entries).await;
+            assert_eq!(began.elapsed().as_secs(), expected, "{entries} entries, every {every} s");
+        }
     }
 }
