@@ -24,6 +24,7 @@ pub use middleware::in_flight::InFlightLimits;
 pub use middleware::limited::peer_of;
 pub use middleware::programs::{ACTS_FOR, ACTS_IN};
 pub use parse::extract::bearer_of;
+pub use routes::cluster::health::check_not_demoted;
 pub use routes::pages::Pages;
 
 pub use messenger_service::threads::AsksConsent;

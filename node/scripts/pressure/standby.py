@@ -217,7 +217,7 @@ class Scenario:
             accepted[thread].update(filter(None, [self.primary.send(admin, thread, len(accepted[thread]) + 1)]))
 
         def send_to_all() -> None:
-            # A demoted primary retries each send for several seconds before it rejects it.
+            # The sends are concurrent, so that the demotion finds some in flight on every shard.
             with ThreadPoolExecutor(THREADS) as senders:
                 list(senders.map(send_to, accepted))
 

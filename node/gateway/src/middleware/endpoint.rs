@@ -7,13 +7,15 @@
 use super::authority::Authority;
 use super::{edge, limited, next_link};
 use crate::GatewayState;
+use crate::routes::cluster::health::check_not_demoted;
 use crate::routes::guest_access::GuestAccess;
 use crate::routes::operation::{Access, Operation};
 use crate::routing::{Responding, Route};
 use axum::extract::Request;
-use axum::response::Response;
+use axum::response::{IntoResponse, Response};
 use axum::routing::MethodRouter;
 use futures_util::future::Either;
+use messenger_admission::rates::Class;
 use messenger_erased::boxed;
 use std::sync::Arc;
 
@@ -66,6 +68,11 @@ impl Endpoint {
 
     /// Calls the handler of a request that has been admitted.
     pub(super) fn handle(&self, state: &GatewayState, request: Request) -> Responding {
+        if self.operation.limit == Class::Sends
+            && let Err(error) = check_not_demoted(state.router())
+        {
+            return boxed(std::future::ready(error.into_response()));
+        }
         let uri = self.is_paged.then(|| request.uri().clone());
         let responding = self.route.call(request, state.clone());
         match uri {

@@ -16,6 +16,20 @@ use tokio::sync::oneshot;
 const UNKNOWN: &str = "/v1/threads/00000000-0000-4000-8000-000000000000";
 
 #[tokio::test]
+async fn a_demoted_cluster_rejects_a_send_without_routing_it() {
+    let world = world();
+    let alice = world.client("alice");
+    let thread = alice.group(&["bob"]).await;
+    let (path, body) = (format!("/v1/threads/{thread}/messages"), json!({"client_seq": 1, "ciphertext": "aGk="}));
+    world.set_demoted(true);
+    let problem = alice.post_as("k1", &path, &body).await.problem(503, "unavailable");
+    assert!(problem["detail"].as_str().unwrap().contains("was demoted"), "{problem}");
+    assert_eq!(alice.get(&path).await.expect(200)["messages"], json!([]));
+    world.set_demoted(false);
+    alice.post_as("k1", &path, &body).await.expect(202);
+}
+
+#[tokio::test]
 async fn every_row_wants_a_token_with_its_scope() {
     let world = world();
     let id = "01ARZ3NDEKTSV4RRFFQ69G5FAV";

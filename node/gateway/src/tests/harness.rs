@@ -339,6 +339,11 @@ impl World {
         self.cluster.send_modify(|state| Arc::make_mut(state).version = version);
     }
 
+    /// Marks the cluster record as demoted, or removes the mark. The shards are not sealed.
+    pub(super) fn set_demoted(&self, is_demoted: bool) {
+        self.cluster.send_modify(|state| Arc::make_mut(state).history.get_or_insert_default().is_demoted = is_demoted);
+    }
+
     /// Sets `auth.require_tenant`.
     pub(super) fn require_tenant(&self) {
         self.authenticator.replace(keys().1.requiring_tenant(true));

@@ -15,6 +15,8 @@ use messenger_base::api::error::ApiError;
 use messenger_base::features::{Feature, Features};
 use messenger_base::readiness::Phase;
 use messenger_proto::error::ErrorCode;
+use messenger_proto::meta::ClusterState;
+use messenger_router::Router;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -82,6 +84,19 @@ pub(crate) fn check_request(phase: Phase, request: &Request) -> Result<(), ApiEr
         return Err(cut_off());
     }
     check(phase)
+}
+
+/// Rejects a send on a demoted cluster. The sealed shard would reject it too, but the router would retry until the deadline.
+///
+/// # Errors
+/// [`ErrorCode::Unavailable`] while the cluster is demoted.
+pub fn check_not_demoted(router: &Router) -> Result<(), ApiError> {
+    if router.with_record(ClusterState::is_demoted) {
+        let detail =
+            "The cluster was demoted, and accepts no changes while its standby takes over. Retry with the same keys.";
+        return Err(ApiError::new(ErrorCode::Unavailable, detail));
+    }
+    Ok(())
 }
 
 fn cut_off() -> ApiError {

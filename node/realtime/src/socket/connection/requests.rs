@@ -22,6 +22,7 @@ use messenger_base::api::error::ApiError;
 use messenger_base::auth::{Identity, Scope};
 use messenger_base::traces;
 use messenger_erased::boxed;
+use messenger_gateway::check_not_demoted;
 use messenger_gateway::parse::send::SendRequest;
 use messenger_proto::command::MessageReply;
 use messenger_proto::error::{ErrorCode, Refusal};
@@ -156,6 +157,11 @@ impl Connection {
     ) {
         if let Err(code) = self.may_write(&request_id, Class::Sends) {
             self.record_refused("send", Some(payload), Some(thread), code);
+            return;
+        }
+        if let Err(error) = check_not_demoted(self.node.router()) {
+            self.refuse(&request_id, &error);
+            self.record_refused("send", Some(payload), Some(thread), error.code());
             return;
         }
         let (bytes, until) = (request.size(), self.until());
