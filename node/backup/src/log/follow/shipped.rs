@@ -1,4 +1,4 @@
-//! How far a primary has shipped its log, as a standby needs to know it.
+//! The primary's shipping progress, which a standby reads from the backup location.
 //!
 //! Owns: the latest time at which all shards can be cut, and the detection of gaps and of later timelines.
 //! Must not know: what the entries contain.
