@@ -72,6 +72,10 @@ impl BackupRows {
         Self { cache: Mutex::new(LruCache::new(chunks)), ..self }
     }
 
+    pub(super) fn chunk_count(&self) -> usize {
+        self.chunks.len()
+    }
+
     /// The chunk that would contain a key.
     fn chunk_of(&self, key: &[u8]) -> Option<usize> {
         self.chunks.partition_point(|chunk| chunk.first[..] <= *key).checked_sub(1)

@@ -2,8 +2,8 @@
 //!
 //! Owns: the order in which shards are replayed, and where each one stops.
 //! Must not know: what an entry does, or how the result is restored.
-//! Invariants: the location is only read, and changed chunks go to a temporary file. Memory holds the changes of up to
-//! [`CHECKPOINT_BYTES`] of one shard's log.
+//! Invariants: the location is only read, and changed chunks go to a temporary file. All shards together hold up to
+//! [`CACHED_CHUNKS`] chunks in memory, and the changes of about [`CHECKPOINT_BYTES`] of log.
 
 use super::super::files;
 use super::super::make::{MadeShard, MakeError, Making};
@@ -13,6 +13,7 @@ use super::super::store::{BackupStore, BackupStoreError};
 use super::plan::Plan;
 use super::segments::LogReader;
 use bytes::Bytes;
+use futures_util::{StreamExt, stream};
 use messenger_base::api::time::Rfc3339;
 use messenger_base::operator_api::BackupSplit;
 use messenger_machine::migrations::REPLAYABLE;
@@ -25,11 +26,33 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::num::NonZeroUsize;
 use std::sync::Arc;
+use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 
-/// After this much log, a shard's rows are stored to free the memory of its changes.
+/// The maximum number of shards that are replayed at the same time.
+const SHARDS: usize = 4;
+/// After its [`Share`] of this much log, a shard's rows are stored to free the memory of its changes.
 const CHECKPOINT_BYTES: usize = 128 << 20;
 /// Every command looks up a random deduplication row, so a long replay must keep those chunks in memory.
-const CACHED_CHUNKS: NonZeroUsize = NonZeroUsize::new(4_096).expect("it is not zero");
+const CACHED_CHUNKS: usize = 4_096;
+
+/// The part of the replay's memory that one shard uses until its next checkpoint, counted in chunks.
+struct Share<'a>(SemaphorePermit<'a>);
+
+impl<'a> Share<'a> {
+    /// Waits until all of a shard's chunks can be cached. A shard that exceeds the cache is replayed alone.
+    async fn wait(memory: &'a Semaphore, chunks: usize) -> Result<Self, BackupStoreError> {
+        let chunks = chunks.clamp(CACHED_CHUNKS / SHARDS, CACHED_CHUNKS);
+        memory.acquire_many(chunks as u32).await.map(Self).map_err(failed)
+    }
+
+    fn chunks(&self) -> NonZeroUsize {
+        NonZeroUsize::new(self.0.num_permits()).unwrap_or(NonZeroUsize::MIN)
+    }
+
+    fn log_bytes(&self) -> usize {
+        CHECKPOINT_BYTES / CACHED_CHUNKS * self.0.num_permits()
+    }
+}
 
 fn failed(error: impl Display) -> BackupStoreError {
     BackupStoreError::Damaged(format!("cannot replay the log: {error}"))
@@ -52,8 +75,7 @@ pub async fn replay(
     plan: &Plan,
     progress: impl Fn(),
 ) -> Result<(BackupStore, Manifest), BackupStoreError> {
-    let version = Version(plan.base.store_format);
-    check_version(Versions::READABLE, version)?;
+    check_version(Versions::READABLE, Version(plan.base.store_format))?;
     let (store, log) = (store.of(plan.base.generation()).with_scratch()?, LogReader::open(store, plan).await?);
     let making = Making::new(&store, None);
     for entry in &plan.base.shards {
@@ -61,10 +83,9 @@ pub async fn replay(
         let chunks = store.listed(entry).await?;
         making.reuse().chunks.extend(chunks.iter().map(|chunk| ((entry.shard, chunk.name), true)));
     }
-    let shards = plan.base.shards.iter().map(|entry| (entry.shard, entry.clone())).collect();
+    let (log, memory) = (Mutex::new(log), Semaphore::new(CACHED_CHUNKS));
     let manifest =
-        Box::pin(Builder { store: &store, plan, making: &making, log, shards, version }.build(plan.id(), progress))
-            .await?;
+        Box::pin(Builder { store: &store, plan, making: &making, log, memory }.build(plan.id(), progress)).await?;
     Ok((store, manifest))
 }
 
@@ -72,30 +93,39 @@ struct Builder<'a> {
     store: &'a BackupStore,
     plan: &'a Plan,
     making: &'a Making,
-    log: LogReader,
-    /// The initial rows of the shards that have not been replayed yet.
-    shards: BTreeMap<u32, ShardEntry>,
-    /// The highest data version so far.
+    log: Mutex<LogReader>,
+    /// Has a permit for each of the [`CACHED_CHUNKS`].
+    memory: Semaphore,
+}
+
+/// A shard after its replay.
+struct Replayed {
+    entry: ShardEntry,
+    /// The initial rows of the shards that were split from it.
+    children: Vec<ShardEntry>,
+    /// The highest data version of its entries and of the base.
     version: Version,
 }
 
 impl Builder<'_> {
-    async fn build(mut self, backup_id: BackupId, progress: impl Fn()) -> Result<Manifest, BackupStoreError> {
-        let (plan, mut shards) = (self.plan, Vec::new());
+    async fn build(self, backup_id: BackupId, progress: impl Fn()) -> Result<Manifest, BackupStoreError> {
+        let (plan, mut entries) = (self.plan, BTreeMap::new());
+        let (mut ready, mut version) = (plan.base.shards.clone(), Version(plan.base.store_format));
+        // A child's initial rows exist only when its parent has been replayed.
+        while !ready.is_empty() {
+            let wave = std::mem::take(&mut ready);
+            for shard in self.shards(wave, &progress).await? {
+                version = version.max(shard.version);
+                ready.extend(shard.children);
+                entries.insert(shard.entry.shard, shard.entry);
+            }
+        }
+        let mut shards = Vec::new();
+        for shard in 0..plan.shards.len() as u32 {
+            shards.push(entries.remove(&shard).ok_or_else(|| failed(format!("no split creates shard {shard}")))?);
+        }
         let mut splits = plan.base.splits.clone();
         splits.extend(plan.route.splits.iter().map(|split| BackupSplit { parent: split.parent, at: split.at }));
-        let count = plan.shards.len() as u32;
-        // A child has a higher id than its parent, so its initial rows exist by its turn.
-        for shard in 0..count {
-            let initial =
-                self.shards.remove(&shard).ok_or_else(|| failed(format!("no split creates shard {shard}")))?;
-            let mut entry = self.shard(initial).await?;
-            if plan.route.files {
-                entry.files = Some(files::count(self.store, &entry, |_| true).await?);
-            }
-            shards.push(entry);
-            progress();
-        }
         Ok(Manifest {
             format: format_of(&shards, &splits),
             backup_id,
@@ -103,27 +133,49 @@ impl Builder<'_> {
             finished_at: None,
             replayed: true,
             version: env!("CARGO_PKG_VERSION").into(),
-            store_format: self.version.0,
+            store_format: version.0,
             shards,
             splits,
             ..plan.base.clone()
         })
     }
 
-    async fn shard(&mut self, mut entry: ShardEntry) -> Result<ShardEntry, BackupStoreError> {
-        let (plan, shard) = (self.plan, entry.shard);
+    /// Replays shards concurrently. If several fail, the error is that of the first in the list.
+    async fn shards(&self, initial: Vec<ShardEntry>, progress: &impl Fn()) -> Result<Vec<Replayed>, BackupStoreError> {
+        let mut results = stream::iter(initial).map(|entry| Box::pin(self.shard(entry))).buffered(SHARDS);
+        let mut replayed = Vec::new();
+        while let Some(result) = results.next().await {
+            match result {
+                Ok(shard) => replayed.push(shard),
+                Err(error) => {
+                    // The other shards stop at their next checkpoint. Their blocking reads must not outlive the runtime.
+                    self.memory.close();
+                    results.take(SHARDS).count().await;
+                    return Err(error);
+                }
+            }
+            progress();
+        }
+        Ok(replayed)
+    }
+
+    async fn shard(&self, mut entry: ShardEntry) -> Result<Replayed, BackupStoreError> {
+        let (plan, shard, mut children) = (self.plan, entry.shard, Vec::new());
+        let span = plan.shards.get(shard as usize).ok_or_else(|| failed(format!("the plan lacks shard {shard}")))?;
+        let (rows, mut memory) = self.open(&entry).await?;
         let mut cursor = Cursor {
-            rows: self.open(&entry).await?,
+            rows,
             applied: entry.applied,
-            last: plan.shards[shard as usize].last,
+            last: span.last,
             last_split: plan.route.splits.iter().rfind(|split| split.parent == shard).map_or(0, |split| split.index),
             cutoff: plan.route.cutoff.map(Millis),
             time: plan.base.made_at.0,
-            version: self.version,
+            version: Version(plan.base.store_format),
             unsaved_bytes: 0,
         };
         while cursor.applied < cursor.last {
-            let Some(batches) = self.log.read(shard, cursor.applied).await? else {
+            let batches = self.log.lock().await.read(shard, cursor.applied).await?;
+            let Some(batches) = batches else {
                 let (index, time) = (cursor.applied + 1, Rfc3339(cursor.time));
                 let advice = format!("choose a time before {time}, or a backup with --backup and without --at");
                 return Err(failed(format!(
@@ -138,21 +190,30 @@ impl Builder<'_> {
                 if plan.shards.get(child as usize).is_none_or(|planned| planned.after != cursor.applied) {
                     return Err(failed(format!("the split that created shard {child} is not recorded")));
                 }
-                let initial = saved(self.making.rows(child, LogIndex(cursor.applied), Arc::new(rows)).await)?;
-                self.shards.insert(child, initial);
+                children.push(saved(self.making.rows(child, LogIndex(cursor.applied), Arc::new(rows)).await)?);
             }
-            if cursor.unsaved_bytes >= CHECKPOINT_BYTES || (cursor.unsaved_bytes > 0 && cursor.applied == cursor.last) {
+            let is_done = cursor.applied == cursor.last;
+            if cursor.unsaved_bytes >= memory.log_bytes() || (cursor.unsaved_bytes > 0 && is_done) {
                 entry = saved(self.making.changed_rows(&entry, LogIndex(cursor.applied), cursor.rows).await)?;
-                cursor.rows = self.open(&entry).await?;
+                if is_done {
+                    break;
+                }
+                // The shard may have grown. Waiting for a larger share while holding this one could deadlock.
+                drop(memory);
+                (cursor.rows, memory) = self.open(&entry).await?;
                 cursor.unsaved_bytes = 0;
             }
         }
-        self.version = cursor.version;
-        Ok(entry)
+        if plan.route.files {
+            entry.files = Some(files::count(self.store, &entry, |_| true).await?);
+        }
+        Ok(Replayed { entry, children, version: cursor.version })
     }
 
-    async fn open(&self, entry: &ShardEntry) -> Result<Replay, BackupStoreError> {
-        Ok(Replay::new(Arc::new(BackupRows::open(self.store, entry).await?.with_cache(CACHED_CHUNKS))))
+    async fn open(&self, entry: &ShardEntry) -> Result<(Replay, Share<'_>), BackupStoreError> {
+        let rows = BackupRows::open(self.store, entry).await?;
+        let share = Share::wait(&self.memory, rows.chunk_count()).await?;
+        Ok((Replay::new(Arc::new(rows.with_cache(share.chunks()))), share))
     }
 }
 
@@ -206,6 +267,21 @@ impl Cursor {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use futures_util::FutureExt;
+
+    #[test]
+    fn concurrent_shards_use_no_more_memory_than_one_large_shard() {
+        let memory = Semaphore::new(CACHED_CHUNKS);
+        let admit = |chunks: usize| Share::wait(&memory, chunks).now_or_never().map(Result::unwrap);
+        for (chunks, concurrent) in [(0, SHARDS), (1_300, 3), (CACHED_CHUNKS, 1), (usize::MAX, 1)] {
+            let shares: Vec<_> = std::iter::from_fn(|| admit(chunks)).collect();
+            assert_eq!(shares.len(), concurrent, "{chunks} chunks");
+            assert!(shares.iter().all(|share| share.chunks().get() >= chunks.min(CACHED_CHUNKS)));
+            assert!(shares.iter().map(Share::log_bytes).sum::<usize>() <= CHECKPOINT_BYTES);
+        }
+        memory.close();
+        assert!(Share::wait(&memory, 0).now_or_never().unwrap().is_err());
+    }
 
     #[test]
     fn an_entry_is_replayed_only_if_the_rules_of_its_version_exist() {

@@ -3,7 +3,7 @@
 //! Owns: a segment's name and encoding, and reading a shard's entries from the segments in order.
 //! Must not know: what an entry does.
 //! Invariants: a damaged segment is never used. A reader downloads each segment once, and keeps the entries in a temporary file
-//! that has no name, because a segment mixes shards and a replay handles one shard at a time.
+//! that has no name, because a segment mixes shards and a replay handles only a few shards at a time.
 
 use super::super::encryption::Wanted;
 use super::super::manifest::Origin;
