@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// The size of a part, unless one chunk is larger. A restore loads a part as one log entry, with one round trip and one sync.
 const PART_BYTES: u64 = PACK_MAX as u64;
 /// The number of parts that are read at the same time.
-const AHEAD: usize = 2;
+const AHEAD: usize = 4;
 
 /// Some rows of a shard.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,7 +8,7 @@
 use super::source::{At, Request, Source, Summary, warn_of_later_changes};
 use super::totp_keys::TotpKeyArgs;
 use crate::cli::backup::{ClusterFiles, PlaceArgs, copy_files_back, line, row, size};
-use crate::cli::operators::{AdminArgs, Query, pause_before_retry};
+use crate::cli::operators::{AdminArgs, AdminPool, Query, pause_before_retry};
 use crate::cli::{CliError, Output, key, terminal};
 use bytes::Bytes;
 use clap::Args;
@@ -341,13 +341,14 @@ async fn require_new_id(manifest: &Manifest, admin: &AdminArgs) -> Result<(), Cl
 /// Sends every shard the rows that it does not have yet.
 async fn load(store: &BackupStore, manifest: &Manifest, admin: &AdminArgs) -> Result<(), CliError> {
     let bar = terminal::count("shards", manifest.shards.len() as u64);
+    let pool = &AdminPool::of_given(admin)?;
     // All of them begin before any ends: what that one has to tell others must find them waiting.
-    let begin = |entry| send(manifest, entry, admin, 0, Bytes::new(), None);
+    let begin = |entry| send(manifest, entry, pool, 0, Bytes::new(), None);
     stream::iter(&manifest.shards).map(begin).buffer_unordered(SHARDS).try_collect::<Vec<RowsTaken>>().await?;
     let load = |entry| {
         let bar = &bar;
         async move {
-            shard(store, manifest, entry, admin).await?;
+            shard(store, manifest, entry, pool).await?;
             bar.inc(1);
             Ok::<_, CliError>(())
         }
@@ -370,12 +371,17 @@ pub(in crate::cli) async fn insist<T: DeserializeOwned>(
     let begun = Instant::now();
     loop {
         match admin.ask(call).await {
-            Err(CliError::Unreachable(why)) if begun.elapsed() > patience => {
-                return Err(CliError::Unreachable(format!("{why}; run the same command again to resume")));
-            }
+            Err(error @ CliError::Unreachable(_)) if begun.elapsed() > patience => return Err(suggest_resuming(error)),
             Err(error @ CliError::Unreachable(_)) => pause_before_retry(begun, &error).await,
             said => return said?.read(),
         }
+    }
+}
+
+fn suggest_resuming(error: CliError) -> CliError {
+    match error {
+        CliError::Unreachable(why) => CliError::Unreachable(format!("{why}; run the same command again to resume")),
+        error => error,
     }
 }
 
@@ -383,7 +389,7 @@ pub(in crate::cli) async fn insist<T: DeserializeOwned>(
 async fn send(
     manifest: &Manifest,
     entry: &ShardEntry,
-    admin: &AdminArgs,
+    pool: &AdminPool,
     after: u64,
     rows: Bytes,
     whole: Option<Whole>,
@@ -392,16 +398,11 @@ async fn send(
     let query = query.with("rows", whole.as_ref().map(|it| it.rows)).with("digest", whole.map(|it| it.digest));
     let call = Call::new(Method::POST, query.of(&format!("/admin/restore/shards/{}", entry.shard)));
     let octets = HeaderValue::from_static("application/octet-stream");
-    insist(admin, &call.body(rows).header(header::CONTENT_TYPE, octets), PATIENCE).await
+    Box::pin(pool.json(&call.body(rows).header(header::CONTENT_TYPE, octets))).await.map_err(suggest_resuming)
 }
 
-async fn shard(
-    store: &BackupStore,
-    manifest: &Manifest,
-    entry: &ShardEntry,
-    admin: &AdminArgs,
-) -> Result<(), CliError> {
-    let known = send(manifest, entry, admin, 0, Bytes::new(), None).await?;
+async fn shard(store: &BackupStore, manifest: &Manifest, entry: &ShardEntry, pool: &AdminPool) -> Result<(), CliError> {
+    let known = send(manifest, entry, pool, 0, Bytes::new(), None).await?;
     if known.whole {
         return Ok(());
     }
@@ -420,8 +421,8 @@ async fn shard(
             end = part.after + rows.len() as u64;
         }
         if end > known.rows {
-            send(manifest, entry, admin, part.after, part.rows, None).await?;
+            send(manifest, entry, pool, part.after, part.rows, None).await?;
         }
     }
-    send(manifest, entry, admin, entry.rows, Bytes::new(), Some(whole)).await.map(drop)
+    send(manifest, entry, pool, entry.rows, Bytes::new(), Some(whole)).await.map(drop)
 }

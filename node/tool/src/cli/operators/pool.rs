@@ -87,8 +87,20 @@ impl AdminPool {
     /// [`CliError`] if the credential or the CA certificates cannot be read.
     pub async fn new(admin: &AdminArgs) -> Result<Self, CliError> {
         let admin = admin.with_all_nodes().await;
+        Self::at(&admin, &admin.admin)
+    }
+
+    /// Uses only the given listeners.
+    ///
+    /// # Errors
+    /// As [`AdminPool::new`].
+    pub fn of_given(admin: &AdminArgs) -> Result<Self, CliError> {
+        Self::at(admin, &admin.urls()?)
+    }
+
+    fn at(admin: &AdminArgs, urls: &[ServerUrl]) -> Result<Self, CliError> {
         let mut listeners = Vec::new();
-        for url in &admin.admin {
+        for url in urls {
             let (url, template) = admin.to(url, &Call::new(Method::GET, "/"))?;
             listeners.push(Listener { url, template, idle: Mutex::default() });
         }
