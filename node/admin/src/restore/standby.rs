@@ -64,11 +64,12 @@ async fn promote(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri
     let (force, confirms) = (flag(&mut asked, "force").unwrap_or(false), flag(&mut asked, "confirm").unwrap_or(true));
     asked.finish()?;
     let (mut state, mut warnings) = (record(&context).await?, Vec::new());
-    let mut locations = context.locations.clone();
+    let (mut locations, mut is_primary_unknown) = (context.locations.clone(), false);
     if let Some(standby) = state.standby().filter(|standby| !standby.is_promoted) {
         if let Some(why) = Box::pin(begin(&context, (&state, standby), force)).await? {
             warnings.push(format!("the old primary is not fenced yet, so make sure that it is stopped: {why}"));
             locations.retain(|location| matches!(location, Location::Files(_)));
+            is_primary_unknown = true;
         }
         state = record(&context).await?;
     }
@@ -91,7 +92,8 @@ async fn promote(State(context): State<Opaque<AdminContext>>, _: Named, uri: Uri
     let promoted = Promoted {
         timeline: TimelineRow::of(&state),
         complete_until: Rfc3339(standby.complete_until()),
-        is_lossless: standby.is_lossless(),
+        // Only the location shows whether a demotion was cancelled after the standby had applied it.
+        is_lossless: standby.is_lossless() && !is_primary_unknown,
         is_consistent: standby.is_consistent(),
         missing_file_parts: standby.progress.pending_files,
         is_confirmed: !state.is_unconfirmed(),
