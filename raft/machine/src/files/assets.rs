@@ -9,10 +9,10 @@
 //! looks later whether there is such a message. When the last one of a thread is gone, the thread's shard has a job say so
 //! ([`super::named_assets`]).
 
-use super::processed_assets;
 use super::rows::asset::AssetKey;
 use super::rows::asset_room::AssetRoomKey;
 use super::rows::asset_thread::{AssetThreadKey, AssetThreadRow};
+use super::{processed_assets, restored_assets};
 use crate::engine::apply::Outcome;
 use crate::engine::jobs;
 use crate::engine::rows;
@@ -219,6 +219,7 @@ impl Rule for DeleteAsset {
                 "your profile uses this file; it is deleted when you replace the picture",
             );
         }
+        restored_assets::record_deletion(step, self.asset, &asset);
         processed_assets::release(step, &asset, command.id)?;
         step.put(&AssetKey { asset: self.asset }, &Asset { is_over: true, expires_at: step.now, ..asset });
         check(step, self.asset, None, step.now, command.id)?;

@@ -158,7 +158,7 @@ impl Rule for CreateImportedThread {
         directory::insert(step, thread, &row);
         step.put(&ReadableThreadKey { thread }, &rows::Nothing {});
         let body = ThreadEventBody::Created(Created { thread: created });
-        step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
+        step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone(), previous: None });
         step.emit(thread, rev, Some(seq), at, body);
         Ok(when_listed(thread, &head))
     }
@@ -215,7 +215,7 @@ impl Rule for PublishImportedThread {
         }
         let events = KeyWriter::of::<EventKey>().thread(thread).range();
         let first = rows::collect::<EventKey>(&step.rows, &events, Direction::Forward, 1)?.pop();
-        let Some((key, EventRow { rev, at, body: ThreadEventBody::Created(mut created) })) = first else {
+        let Some((key, EventRow { rev, at, body: ThreadEventBody::Created(mut created), .. })) = first else {
             return Err(TableError("a thread has no creation event".into()).into());
         };
         if head.channel {
@@ -225,7 +225,7 @@ impl Rule for PublishImportedThread {
         join(step, &mut head, &mut created.thread, &users, &admins);
         if !head.channel {
             // No device has received this event, because the thread had no members.
-            step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created) });
+            step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created), previous: None });
             if !quiet::contains(&head, key.seq.next()) {
                 users.into_iter().try_for_each(|user| messages::mark_read(step, thread, &mut head, user))?;
             }
@@ -236,7 +236,7 @@ impl Rule for PublishImportedThread {
             if let Some(title) = self.name.as_ref().and_then(|permit| permit.title.as_ref()) {
                 (row.title, created.thread.title) = (Some(title.clone()), Some(title.clone()));
                 created.thread.participants.clear();
-                step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created) });
+                step.put(&key, &EventRow { rev, at, body: ThreadEventBody::Created(created), previous: None });
             }
             directory::insert(step, thread, &row);
             step.put(&ThreadKey { thread }, &row);

@@ -86,7 +86,7 @@ impl Rule for AnnounceImport {
             let (seq, rev) = head.next_event()?;
             let body = ThreadEventBody::Imported(HistoryImported { by: self.by.clone(), span, is_restored: false });
             step.put(&HeadKey { thread }, &head);
-            step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
+            step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone(), previous: None });
             step.emit(thread, rev, Some(seq), at, body);
         }
         Ok(Outcome::done(None))

@@ -322,7 +322,8 @@ pub(crate) fn tell(
     step.put(&HeadKey { thread }, &head);
     let mut body = body(Subject { id: row.meta.id, seq: of });
     let at = step.now;
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
+    let previous = step.has(Feature::ThreadRestore).then_some(row.meta.changed);
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone(), previous });
     let mut sealed = Vec::new();
     if let ThreadEventBody::Edited(edited) = &mut body {
         edited.ciphertext.clone_from(&row.ciphertext);

@@ -94,6 +94,15 @@ fn pictures(previews: &StoredPreviews) -> Vec<AssetId> {
     previews.list.iter().filter_map(|preview| Some(preview.image?.asset)).chain(of_card).collect()
 }
 
+/// Removes the link previews from a row that is not stored.
+pub(super) fn strip(row: &mut MessageRow) {
+    let Some(previews) = row.extras.as_mut().and_then(|extras| extras.previews.as_mut()) else { return };
+    let before = pictures(previews);
+    previews.list.clear();
+    let after = pictures(previews);
+    row.assets.retain(|asset| after.contains(asset) || !before.contains(asset));
+}
+
 /// Stores new previews with their event, unless the list is unchanged.
 fn replace(step: &mut Step<'_>, key: MessageKey, row: &mut MessageRow, previews: StoredPreviews) -> Result<(), Stop> {
     let none = StoredPreviews::default();

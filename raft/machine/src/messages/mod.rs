@@ -9,6 +9,7 @@ pub(crate) mod changes;
 pub(crate) mod disappear;
 pub(crate) mod edit_history;
 pub(crate) mod later;
+mod later_changes;
 pub(crate) mod link_previews;
 pub(crate) mod message_batch;
 pub(crate) mod own_deletions;

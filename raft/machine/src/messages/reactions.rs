@@ -123,6 +123,6 @@ pub(crate) fn take_off(reactions: &mut Vec<Reaction>, emoji: &Emoji, user: &User
     there
 }
 
-fn has(reactions: &[Reaction], emoji: &Emoji, user: &UserId) -> bool {
+pub(super) fn has(reactions: &[Reaction], emoji: &Emoji, user: &UserId) -> bool {
     reactions.iter().any(|reaction| reaction.emoji == *emoji && reaction.by.contains(user))
 }

@@ -27,6 +27,7 @@ use crate::users::blocks;
 use messenger_proto::command::{Command, Retention, SendMessage};
 use messenger_proto::envelope::Envelopes;
 use messenger_proto::event::{Deleted, Event, Resent, Subject, ThreadEvent, ThreadEventBody};
+use messenger_proto::feature::Feature;
 use messenger_proto::ids::{MessageId, Millis, Seq, ThreadId, UserId};
 use messenger_proto::limits::RESEND_WINDOW;
 use messenger_proto::member_snapshot::NewMember;
@@ -142,6 +143,7 @@ fn send_again(
         row.edited_at = None;
         super::reply_counts::set_deleted(step, thread, &mut row.meta, false)?;
     }
+    let previous = step.has(Feature::ThreadRestore).then_some(row.meta.changed);
     row.meta.changed = seq;
     step.put(&key, &row);
     disappear::schedule(step, key, &row);
@@ -151,7 +153,7 @@ fn send_again(
     let at = step.now;
     let subject = Subject { id: row.meta.id, seq: of };
     let stored = ThreadEventBody::Resent(Resent { of: subject, to: to.to_vec() });
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: stored });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: stored, previous });
     let others = members(&step.rows, thread)?.into_iter().filter(|(user, row)| row.present() && !to.contains(user));
     let hidden_from = others.map(|(user, _)| user).collect();
     let envelopes = if row.enveloped { envelopes::all(&step.rows, key)? } else { Vec::new() };

@@ -1,6 +1,6 @@
 //! Returning the content of messages from a backup.
 //!
-//! Every removal leaves a tombstone with the message's id, position and time of its last edit, and an event with the reason. The
+//! Every removal leaves a tombstone with the message's id and position, and events with the reason and the earlier changes. The
 //! current rows therefore decide what may return, and the backup only supplies the content.
 //!
 //! Owns: that decision, and reversing [`changes::erase`].
@@ -8,6 +8,7 @@
 //! Invariants: only a tombstone changes, so a batch can be repeated. Invalid rows are refused before they are stored. No message
 //! causes a frame, a notification or a webhook event; one event announces the batch.
 
+use super::later_changes::LaterChanges;
 use super::rows::client_seq::{ClientSeqKey, ClientSeqRow};
 use super::rows::event::{EventKey, EventRow};
 use super::rows::message::{self, MessageKey, MessageRow};
@@ -15,6 +16,7 @@ use super::rows::vote::VoteKey;
 use super::rows::voted_poll::VotedPollKey;
 use super::{activity, changes, disappear, polls, reply_counts};
 use crate::cluster::confirmation;
+use crate::cluster::rows::cold_thread::ColdThreadKey;
 use crate::cold::{self, Outlines};
 use crate::devices::rows::envelopes::EnvelopesKey;
 use crate::engine::apply::Outcome;
@@ -33,6 +35,7 @@ use crate::threads::rows::head::HeadKey;
 use crate::threads::rows::member::{MemberKey, SeqRange};
 use crate::threads::rows::thread::{PinnedMessage, ThreadKey};
 use crate::users::rows::earlier_text::EarlierTextKey;
+use crate::users::rows::erased_sender::ErasedSenderKey;
 use crate::users::rows::seen_version::SeenVersionKey;
 use messenger_proto::command::{Command, Reply, ReplyBody};
 use messenger_proto::error::ErrorCode;
@@ -54,9 +57,16 @@ use std::ops::ControlFlow;
 /// The families of [`SavedMessage::related`].
 const RELATED: [u8; 4] = [EnvelopesKey::TAG, SeenVersionKey::TAG, EarlierTextKey::TAG, VoteKey::TAG];
 
-enum Verdict {
+/// A message that returns.
+struct Content {
     /// The row to store, which is still marked as deleted.
-    Restore(Box<MessageRow>),
+    row: MessageRow,
+    /// Whether the backup's votes return with it.
+    has_votes: bool,
+}
+
+enum Verdict {
+    Restore(Box<Content>),
     Present,
     DeletedByAuthor,
     EditedLater,
@@ -65,7 +75,7 @@ enum Verdict {
 }
 
 /// The messages that return, each with the row to store.
-type Returning<'a> = Vec<(&'a SavedMessage, Box<MessageRow>)>;
+type Returning<'a> = Vec<(&'a SavedMessage, Box<Content>)>;
 
 fn number_of(thread: ThreadId, row: &MessageRow) -> ClientSeqKey {
     ClientSeqKey { thread, user: row.meta.sender.clone(), device: row.device.clone(), client_seq: row.client_seq }
@@ -85,15 +95,29 @@ fn judge(
         return Ok(Verdict::Present);
     }
     let event = rows::get(tables, &EventKey { thread: key.thread, seq: meta.changed })?.map(|event| event.body);
-    let is_by_others = matches!(event, Some(ThreadEventBody::Deleted(it)) if it.reason != DeletionReason::Sender);
-    if !is_by_others || batch.erased_senders.contains(&meta.sender) || disappear::is_over(saved.expires_at, now) {
+    let Some(ThreadEventBody::Deleted(deleted)) = event else { return Ok(Verdict::DeletedByAuthor) };
+    // The batch names the users whose erasure has begun. It may have finished in this thread since the batch was made.
+    let is_erased = batch.erased_senders.contains(&meta.sender)
+        || rows::get(tables, &ErasedSenderKey { thread: key.thread, user: meta.sender.clone() })?.is_some();
+    if deleted.reason == DeletionReason::Sender || is_erased || disappear::is_over(saved.expires_at, now) {
         return Ok(Verdict::DeletedByAuthor);
     }
     if max_age_s.is_some_and(|age_s| meta.id.created_at().0.saturating_add(u64::from(age_s) * 1_000) <= now.0) {
         return Ok(Verdict::TooOld);
     }
     let tombstone = rows::expect(tables, &key)?;
-    if tombstone.edited_at != saved.edited_at || saved.is_streaming() {
+    let later = LaterChanges::read(tables, key.thread, saved.meta.changed, meta.changed)?;
+    if later.has_edit(&saved) || saved.is_streaming() {
+        return Ok(Verdict::EditedLater);
+    }
+    // Discarding a block deletes its messages as a moderator would, and loses the times of their edits.
+    let may_be_discarded = tombstone.edited_at.is_none()
+        && deleted.reason == DeletionReason::Moderator
+        && rows::get(tables, &ColdThreadKey { thread: key.thread })?.is_some();
+    if may_be_discarded && !later.is_complete {
+        return Ok(Verdict::Unknown);
+    }
+    if !may_be_discarded && tombstone.edited_at != saved.edited_at {
         return Ok(Verdict::EditedLater);
     }
     let number = number_of(key.thread, &saved);
@@ -108,7 +132,8 @@ fn judge(
     if let Some(replies) = tombstone.extras.and_then(|extras| extras.replies) {
         row.extras.get_or_insert_default().replies = Some(replies);
     }
-    Ok(Verdict::Restore(Box::new(row)))
+    let has_votes = later.withdraw(&mut row);
+    Ok(Verdict::Restore(Box::new(Content { row, has_votes })))
 }
 
 /// Records another deletion of a tombstone. A message that has disappeared can be sent again, unless someone also deletes it. One
@@ -156,9 +181,9 @@ fn plan<'a>(
             return refuse(ErrorCode::InvalidRequest, "a message of the backup has invalid rows");
         };
         match judge(tables, key, saved, (batch, max_age_s), now)? {
-            Verdict::Restore(row) => {
+            Verdict::Restore(content) => {
                 result.restored.push(message.seq);
-                returning.push((message, row));
+                returning.push((message, content));
             }
             Verdict::Present => result.present += 1,
             Verdict::DeletedByAuthor => result.deleted_by_authors += 1,
@@ -187,9 +212,9 @@ impl Rule for RestoreMessages {
         let result = cold::paced(step, thread, command.id, |step| {
             let (result, returning) = plan(&step.rows, thread, &self.batch, step.now)?;
             let first = returning.first().map(|(message, _)| message.seq);
-            let last = returning.last().map(|(_, row)| row.meta.id);
-            for (message, row) in returning {
-                restore(step, MessageKey { thread, seq: message.seq }, message, *row)?;
+            let last = returning.last().map(|(_, content)| content.row.meta.id);
+            for (message, content) in returning {
+                restore(step, MessageKey { thread, seq: message.seq }, message, *content)?;
             }
             if let Some((first, last)) = first.zip(last) {
                 finish(step, thread, first, last)?;
@@ -201,8 +226,8 @@ impl Rule for RestoreMessages {
     }
 }
 
-fn restore(step: &mut Step<'_>, key: MessageKey, message: &SavedMessage, mut row: MessageRow) -> Result<(), Stop> {
-    let MessageKey { thread, seq } = key;
+fn restore(step: &mut Step<'_>, key: MessageKey, message: &SavedMessage, content: Content) -> Result<(), Stop> {
+    let (MessageKey { thread, seq }, Content { mut row, has_votes }) = (key, content);
     if polls::is_erasing(&step.rows, key)? {
         return refuse(ErrorCode::Unavailable, "the votes of a deleted poll are still being erased");
     }
@@ -216,7 +241,7 @@ fn restore(step: &mut Step<'_>, key: MessageKey, message: &SavedMessage, mut row
             let user = VoteKey::decode(&related.key)?.user;
             let is_member = step.get(&MemberKey { thread, user: user.clone() })?.is_some_and(|it| it.present())
                 || step.get(&DeletedMemberKey { thread, user: user.clone() })?.is_some();
-            if !is_member || head.deserted {
+            if !has_votes || !is_member || head.deserted {
                 continue;
             }
             step.put(&VotedPollKey { thread, user, seq }, &Nothing {});
@@ -262,7 +287,7 @@ fn finish(step: &mut Step<'_>, thread: ThreadId, first: Seq, last: MessageId) ->
     let (seq, rev) = head.next_event()?;
     let body = ThreadEventBody::Imported(HistoryImported { by, span: ImportedSpan { after, last }, is_restored: true });
     step.put(&HeadKey { thread }, &head);
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at, body: body.clone(), previous: None });
     step.emit(thread, rev, Some(seq), at, body);
     Ok(())
 }

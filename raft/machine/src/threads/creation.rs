@@ -116,7 +116,7 @@ fn create(step: &mut Step<'_>, op: &CreateThread, command: CommandId) -> Result<
         thread.participants = participants;
     }
     let body = ThreadEventBody::Created(Created { thread: thread.clone() });
-    step.put(&EventKey { thread: op.thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread: op.thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     step.emit(op.thread, rev, Some(seq), step.now, body);
     Ok(answer(thread, true, created(step), &[]))
 }

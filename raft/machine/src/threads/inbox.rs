@@ -147,7 +147,7 @@ pub(crate) fn accept(step: &mut Step<'_>, thread: ThreadId, user: &UserId) -> Re
     // The index goes by events. This one is told to nobody.
     let (seq, rev) = head.next_event()?;
     let body = ThreadEventBody::Shown(Shown { to: Vec::new() });
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     step.emit(thread, rev, Some(seq), step.now, body);
     outbox::post(step, thread, seq, user, Word::Accepted);
     let last = View::open(&step.rows, thread, user)?.last_message()?;

@@ -334,7 +334,7 @@ pub(super) fn record(
     word: Word,
     body: ThreadEventBody,
 ) {
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     outbox::post(step, thread, seq, user, word);
     step.emit(thread, rev, Some(seq), step.now, body);
 }

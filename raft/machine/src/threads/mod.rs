@@ -166,7 +166,7 @@ fn change(
     step.put(&key, &row);
     step.put(&HeadKey { thread }, &head);
     let body = ThreadEventBody::Updated(Updated { by, title, description, picture, channel, policy: None });
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     let event = ThreadEvent::new(thread, rev, Some(seq), step.now, body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
     Ok(())

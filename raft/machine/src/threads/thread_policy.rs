@@ -199,7 +199,7 @@ pub(crate) fn announce(step: &mut Step<'_>, thread: ThreadId, by: &UserId, updat
     let (by, policy) = (by.clone(), Some(update));
     let updated = Updated { by, title: None, description: None, picture: None, channel: None, policy };
     let body = ThreadEventBody::Updated(updated);
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     let event = ThreadEvent::new(thread, rev, Some(seq), step.now, body);
     step.emit_event(Event::Thread(ThreadEvent { hidden_from, ..event }));
     Ok(())

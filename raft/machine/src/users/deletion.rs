@@ -10,6 +10,7 @@
 
 use super::profiles;
 use super::rows::deleted_user::{DeletedUserKey, DeletedUserRow};
+use super::rows::erased_sender::ErasedSenderKey;
 use super::rows::user::{UserKey, UserRow};
 use crate::accounts;
 use crate::cold::{self, Outlines};
@@ -215,6 +216,9 @@ impl Rule for EraseMember {
     fn carry_out(&self, step: &mut Step<'_>, command: &Command) -> Result<Outcome, Stop> {
         let (thread, user) = (self.thread, self.user.clone());
         let key = MemberKey { thread, user };
+        if self.messages == LeftMessages::Erase {
+            record_erasure(step, &key)?;
+        }
         let Some(member) = step.get(&key)? else {
             // The author of an imported message need not be a member.
             let erases = self.messages == LeftMessages::Erase;
@@ -243,6 +247,18 @@ impl Rule for EraseMember {
         tell(step, &self.user);
         Ok(answer(ReplyBody::MemberErased(MemberErased { more }), None))
     }
+}
+
+/// Keeps a restore from returning the user's messages, including those that the thread no longer has.
+fn record_erasure(step: &mut Step<'_>, MemberKey { thread, user }: &MemberKey) -> Result<(), TableError> {
+    let key = ErasedSenderKey { thread: *thread, user: user.clone() };
+    if step.has(Feature::ThreadRestore)
+        && step.get(&HeadKey { thread: *thread })?.is_some()
+        && step.get(&key)?.is_none()
+    {
+        step.put(&key, &rows::Nothing {});
+    }
+    Ok(())
 }
 
 /// Takes a member out of a group. A 1:1 keeps its two, and ends.

@@ -194,6 +194,8 @@ families! {
     tenants::tenant_name_word::TenantNameWordKey => Derived(division::tenant_named_user), // one per word of the names of a tenant's user
     tenants::tenant_directory_name::TenantDirectoryNameKey => Derived(division::tenant_listed_user), // one per user in a tenant's people directory
     tenants::tenant_channel_name::TenantChannelNameKey => Derived(division::tenant_channel), // one per channel in a tenant, until it is erased
+    files::deleted_asset::DeletedAssetKey => Prefix, // one per file that its owner deleted, and per thumbnail of such a file
+    users::erased_sender::ErasedSenderKey => Prefix, // one per thread of a user who was deleted with their messages
     integrations::webhook::WebhookKey => Copied, // one per webhook, in every shard
     integrations::webhook_filters::WebhookFiltersKey => Copied, // one, if there has been a webhook
     integrations::delivery_queue::DeliveryQueueKey => Corrected, // one per webhook, until a deleted one has no deliveries left

@@ -6,5 +6,6 @@
 pub mod asset;
 pub mod asset_room;
 pub mod asset_thread;
+pub mod deleted_asset;
 pub mod released_asset;
 pub mod thread_asset;

@@ -165,7 +165,7 @@ impl Missed<'_> {
 
     /// Adds the current state of its subject to a stored event.
     fn fill(&self, key: EventKey, event: EventRow, mut bytes: usize) -> Result<Sized, TableError> {
-        let EventRow { rev, at, mut body } = event;
+        let EventRow { rev, at, mut body, .. } = event;
         if let Some(removal) = self.member.absent_since(key.seq)
             && !self.changes_stored_message(&body, removal)?
         {

@@ -9,6 +9,9 @@ use crate::engine::rows::key::row_key;
 use messenger_proto::event::ThreadEventBody;
 use messenger_proto::ids::{Millis, Rev, Seq, ThreadId};
 
+/// Replaces the emoji in the events of an erased thread.
+pub(crate) const ERASED_EMOJI: &str = "?";
+
 row_key! {
     #[derive(Copy)]
     pub struct EventKey[0x14, slot(thread)] => EventRow {
@@ -25,6 +28,8 @@ messenger_proto::wire_struct! {
         2 => at: Millis,
         /// Neither a message nor a receipt; it names the message it is about, and holds nothing that one says.
         3 => body: ThreadEventBody,
+        /// If the event is about a message, the event that last changed that message before it, or 0 if none did.
+        4 [ThreadRestore] => previous: Option<Seq>,
     }
 }
 
@@ -44,7 +49,7 @@ mod tests {
                 user: by.clone(),
                 promoted: Some(by),
                 count: None, is_deletion: false });
-            row_round_trips(&EventRow { rev: Rev(rev), at: Millis(at), body });
+            row_round_trips(&EventRow { rev: Rev(rev), at: Millis(at), body, previous: Some(Seq(rev % 2)) });
         }
     }
 

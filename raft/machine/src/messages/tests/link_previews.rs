@@ -19,7 +19,7 @@ fn links(shard: &Shard, id: MessageId) -> MessageLinks {
 }
 
 /// The result of a job that starts now. Each preview has the picture with its number.
-fn fetched(shard: &Shard, id: MessageId, urls: &[(&str, u128)]) -> Op {
+pub(super) fn fetched(shard: &Shard, id: MessageId, urls: &[(&str, u128)]) -> Op {
     let preview = |(url, asset): &(&str, u128)| LinkPreview {
         id: 0,
         url: (*url).to_owned(),
@@ -41,7 +41,7 @@ fn shown(shard: &Shard, viewer: &str) -> Vec<u32> {
     seen(shard, viewer).link_previews().iter().map(|preview| preview.id).collect()
 }
 
-fn is_downloadable(shard: &Shard, asset: u128) -> bool {
+pub(super) fn is_downloadable(shard: &Shard, asset: u128) -> bool {
     let query = NamesAssetQuery { thread: GROUP, asset: AssetId(asset), viewer: Some(user("ann")) };
     matches!(shard.ask(&query.into()), Ok(Answer::NamesAsset(answer)) if answer.is_named)
 }

@@ -1,20 +1,24 @@
 //! Tests of restoring messages, files and erased threads from a backup.
 
-use super::polls::{editing, readable, saying};
+use super::link_previews::{fetched, is_downloadable};
+use super::polls::{editing, readable, saying, seen};
+use super::updates::{object, update};
 use crate::engine::tests::*;
 use crate::files::tests::assets::{is_named, known, send_with, upload};
+use crate::messages::later_changes::EVENTS_MAX;
 use crate::saved_threads;
 use crate::search::message_search;
 use crate::threads::rows::member::SeqRange;
-use messenger_proto::asset::{ASSET_KEPT_MS, EndAsset, ForgetAsset};
+use messenger_proto::asset::{ASSET_KEPT_MS, DeleteAsset, EndAsset, ForgetAsset};
 use messenger_proto::channel::ChannelVisibility;
 use messenger_proto::channel_names::NamePermit;
 use messenger_proto::event::ThreadEventBody;
 use messenger_proto::feature::Feature;
 use messenger_proto::group_sync::FollowGroups;
 use messenger_proto::leaving::{DeleteUser, EraseMember, LeftMessages};
+use messenger_proto::link_previews::RemoveLinkPreview;
 use messenger_proto::model::Role;
-use messenger_proto::polls::{Ballot, EraseVotes, NewPoll, Vote};
+use messenger_proto::polls::{Ballot, EraseVotes, NewPoll, Vote, VotesQuery};
 use messenger_proto::replies::{Audience, SendExtras};
 use messenger_proto::retention::EraseOldMessages;
 use messenger_proto::thread_deletion::{ContinueThreadDeletion, DeleteThread, RESTORABLE_MS, RestoreThread};
@@ -289,4 +293,111 @@ fn a_file_returns_unless_its_owner_was_erased_and_keeps_its_later_readers() {
     shard.run(restore_file()).unwrap();
     shard.run(EndAsset { asset: lost }.into()).unwrap();
     assert!(known(&shard, lost).0.is_some_and(|asset| asset.is_whole() && asset.parts == row.parts));
+}
+
+#[test]
+fn a_file_that_its_owner_deleted_does_not_return() {
+    let mut shard = Shard { version: Feature::ThreadRestore.version(), ..Shard::with_group(&["ann", "bob"]) };
+    let asset = upload(&mut shard, 10);
+    let row = saved_threads::file(&shard.tables, asset).unwrap().remove(0).asset;
+    let restore_file = || Op::from(RestoreAsset { asset, row: row.clone() });
+    shard.run(DeleteAsset { asset, by: user("ann") }.into()).unwrap();
+    shard.run(restore_file()).unwrap();
+    assert!(known(&shard, asset).0.is_some_and(|asset| asset.is_over));
+    shard.run(ForgetAsset { asset }.into()).unwrap();
+    shard.run(restore_file()).unwrap();
+    assert_eq!(known(&shard, asset).0, None);
+}
+
+#[test]
+fn a_user_s_erasure_counts_in_an_erased_thread_although_the_batch_omits_it() {
+    let mut shard = team(ThreadKind::Group);
+    say(&mut shard, "text");
+    let (batch, saved) = (batch_of(&shard), saved_thread(&shard));
+    erase_thread(&mut shard);
+    shard.run(RebuildThread { thread: GROUP, saved: Box::new(saved) }.into()).unwrap();
+    for (messages, expected) in [(LeftMessages::Keep, (1, 0)), (LeftMessages::Erase, (0, 1))] {
+        let mut shard = shard.clone();
+        shard.run(EraseMember { thread: GROUP, user: user("bob"), messages }.into()).unwrap();
+        let result = restore(&mut shard, batch.clone());
+        assert_eq!((result.restored.len(), result.deleted_by_authors), expected);
+    }
+}
+
+/// The emoji and the user of each reaction to the first message.
+fn reactions(shard: &Shard) -> Vec<String> {
+    let all = seen(shard, "ann").reactions;
+    all.iter().flat_map(|it| it.by.iter().map(move |by| format!("{} {}", it.emoji.as_str(), by.as_str()))).collect()
+}
+
+#[test]
+fn withdrawn_reactions_do_not_return_after_retention_or_a_thread_s_erasure() {
+    let mut shard = team(ThreadKind::Group);
+    let id = say(&mut shard, "text").id;
+    for (name, emoji) in [("ann", "x"), ("cid", "x"), ("cid", "y")] {
+        shard.run(react(name, id, emoji, true)).unwrap();
+    }
+    let (batch, saved) = (batch_of(&shard), saved_thread(&shard));
+    shard.run(react("cid", id, "x", false)).unwrap();
+    shard.run(react("bob", id, "z", true)).unwrap();
+    let mut erased = shard.clone();
+    erase_old(&mut shard);
+    restore(&mut shard, batch.clone());
+    assert_eq!(reactions(&shard), ["x ann", "y cid"]);
+
+    erase_thread(&mut erased);
+    erased.run(RebuildThread { thread: GROUP, saved: Box::new(saved) }.into()).unwrap();
+    let members = users(&["ann", "bob", "cid"]);
+    let select = SelectReturningMembers { thread: GROUP, members, admins: users(&["ann"]), excluded: Vec::new() };
+    erased.run(select.into()).unwrap();
+    restore(&mut erased, batch);
+    erased.run(FinishThreadRestore { thread: GROUP, name_permit: None }.into()).unwrap();
+    assert_eq!(reactions(&erased), ["x ann"]);
+}
+
+#[test]
+fn a_withdrawn_vote_does_not_return() {
+    let mut shard = team(ThreadKind::Group);
+    let poll = Some(NewPoll { options: vec!["a".into(), "b".into()], multiple: false, anonymous: false });
+    let id = say_with(&mut shard, "poll", SendExtras { poll, ..SendExtras::default() }).id;
+    let vote = |ballot: Ballot| Op::from(Vote { id, actor: user("cid"), ballot });
+    shard.run(vote(Ballot::of([1]))).unwrap();
+    let batch = batch_of(&shard);
+    shard.run(vote(Ballot::default())).unwrap();
+    erase_old(&mut shard);
+    assert_eq!(restore(&mut shard, batch).restored.len(), 1);
+    let query = VotesQuery { id, viewer: user("ann"), after: None, limit: 10 };
+    assert!(matches!(shard.ask(&query.into()), Ok(Answer::Votes(answer)) if answer.votes.is_empty()));
+    assert_eq!(shard.refused(vote(Ballot::of([0]))), ErrorCode::PollClosed);
+}
+
+#[test]
+fn removed_previews_and_replaced_metadata_do_not_return() {
+    let mut shard = team(ThreadKind::Group);
+    let link = say(&mut shard, "https://a.test");
+    shard.run(fetched(&shard, link.id, &[("https://a.test", 1)])).unwrap();
+    let order = say_with(&mut shard, "order", SendExtras { metadata: Some(object("sent")), ..SendExtras::default() });
+    let batch = batch_of(&shard);
+    shard.run(RemoveLinkPreview { id: link.id, actor: user("bob"), preview: 1 }.into()).unwrap();
+    shard.run(update(order.id, "replaced").into()).unwrap();
+    erase_old(&mut shard);
+    let result = restore(&mut shard, batch);
+    assert_eq!((result.restored, result.edited_later), (vec![link.seq], 1));
+    assert!(seen(&shard, "ann").link_previews().is_empty() && !is_downloadable(&shard, 1));
+}
+
+#[test]
+fn a_message_with_too_many_later_changes_returns_without_reactions_and_metadata() {
+    let mut shard = team(ThreadKind::Group);
+    let id = say_with(&mut shard, "text", SendExtras { metadata: Some(object("sent")), ..SendExtras::default() }).id;
+    shard.run(react("cid", id, "x", true)).unwrap();
+    let batch = batch_of(&shard);
+    shard.run(react("cid", id, "x", false)).unwrap();
+    for number in 0..EVENTS_MAX {
+        shard.run(react("ann", id, "y", number % 2 == 0)).unwrap();
+    }
+    erase_old(&mut shard);
+    restore(&mut shard, batch);
+    assert_eq!(texts(&shard, "ann"), ["text"]);
+    assert!(reactions(&shard).is_empty() && seen(&shard, "ann").metadata().is_none());
 }

@@ -14,7 +14,7 @@ use messenger_proto::replies::SendExtras;
 use messenger_proto::webhook::EventType;
 use proptest::prelude::*;
 
-fn object(value: &str) -> Metadata {
+pub(super) fn object(value: &str) -> Metadata {
     Metadata { entries: vec![MetadataEntry { key: "k".into(), json: format!("\"{value}\"") }] }
 }
 
@@ -28,7 +28,7 @@ fn start() -> (Shard, MessageId) {
     (shard, id)
 }
 
-fn update(id: MessageId, value: &str) -> UpdateMessage {
+pub(super) fn update(id: MessageId, value: &str) -> UpdateMessage {
     let (actor, metadata) = (user("bob"), Some(object(value)));
     UpdateMessage { id, actor, device: device("phone"), edit: None, metadata, if_match: None, is_system: false }
 }

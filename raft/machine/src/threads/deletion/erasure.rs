@@ -14,7 +14,7 @@ use crate::engine::step::{Step, Stop};
 use crate::engine::tables::Direction;
 use crate::files::named_assets;
 use crate::messages::rows::client_seq::ClientSeqKey;
-use crate::messages::rows::event::EventKey;
+use crate::messages::rows::event::{ERASED_EMOJI, EventKey};
 use crate::messages::rows::message::MessageKey;
 use crate::moderation::{retention, retention_delay};
 use crate::tenants::rows::tenant_thread::TenantThreadKey;
@@ -140,7 +140,7 @@ fn blank_events(step: &mut Step<'_>, thread: ThreadId, blanked_to: &mut Seq) -> 
                 }
             }
             ThreadEventBody::Reacted(reacted) => {
-                reacted.emoji = Emoji::new("?").expect("the constant is a valid emoji");
+                reacted.emoji = Emoji::new(ERASED_EMOJI).expect("the constant is a valid emoji");
             }
             _ => continue,
         }

@@ -105,7 +105,7 @@ pub(crate) fn show(step: &mut Step<'_>, thread: ThreadId, by: &UserId, members: 
     let (seq, rev) = head.next_event()?;
     step.put(&HeadKey { thread }, &head);
     let body = ThreadEventBody::Shown(Shown { to });
-    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone() });
+    step.put(&EventKey { thread, seq }, &EventRow { rev, at: step.now, body: body.clone(), previous: None });
     step.emit(thread, rev, Some(seq), step.now, body);
     Ok(())
 }

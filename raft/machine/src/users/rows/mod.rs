@@ -9,6 +9,7 @@ pub mod blocks;
 pub mod contacts;
 pub mod deleted_user;
 pub mod earlier_text;
+pub mod erased_sender;
 pub mod export;
 pub mod imported_metadata;
 pub mod member_blocks;

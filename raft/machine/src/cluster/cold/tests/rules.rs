@@ -6,12 +6,15 @@ use crate::engine::rows::activity::ActivityKey;
 use crate::engine::rows::cold_numbers::ColdNumbersKey;
 use crate::engine::rows::message::MessageKey;
 use crate::engine::step::run_one;
+use crate::saved_threads;
 use messenger_proto::cold::{
     AdvanceColdHeartbeat, BlockLocation, COLD_OFFLOAD, COLD_SCHEDULE, ColdHeartbeat, ColdHeartbeatQuery,
     ColdUsageQuery, ContinueColdPass, ContinueColdSchedule, DiscardBlock, SetColdPolicy, StartColdPasses,
 };
+use messenger_proto::feature::Feature;
 use messenger_proto::query::SummariesQuery;
 use messenger_proto::replies::{Audience, SendExtras};
+use messenger_proto::thread_restore::{RestorableMessagesQuery, SavedBatch};
 
 fn cold_with(messages: u64) -> (ColdShard, Vec<MessageId>) {
     let (shard, ids) = shard_with(messages);
@@ -201,4 +204,29 @@ fn a_discarded_block_leaves_deleted_messages_with_their_numbers() {
     let found: Vec<_> = page.iter().map(|message| (message.id, message.client_seq.0, message.deleted)).collect();
     assert_eq!(found, [(ids[3], 3, false), (ids[2], 2, true), (ids[1], 1, true), (ids[0], 0, true)]);
     assert!(cold.tables.0.keys().all(|key| ![ActivityKey::TAG, ColdNumbersKey::TAG].contains(&key[0])));
+}
+
+#[test]
+fn the_replaced_text_of_a_discarded_message_is_not_restored() {
+    let current = Feature::ThreadRestore.version();
+    // Events before version 12 are not linked, so the reaction hides the edit.
+    for (version, expected) in [(current, (2, 1, 0)), (Version(current.0 - 1), (2, 0, 1))] {
+        let mut shard = Shard { version, ..Shard::settled(&["ann", "bob"]) };
+        let ids: Vec<MessageId> = (0..4).map(|number| shard.send(GROUP, "ann", number).id).collect();
+        shard.run(edit("ann", ids[0], "before the backup")).unwrap();
+        let created_at = saved_threads::thread(&shard.tables, GROUP).unwrap().unwrap().created_at;
+        let messages = saved_threads::messages(&shard.tables, GROUP, Seq(0)).unwrap();
+        shard.run(edit("ann", ids[1], "after the backup")).unwrap();
+        shard.run(react("bob", ids[1], "x", true)).unwrap();
+
+        let mut cold = ColdShard { version: current, ..ColdShard::of(&shard) };
+        let blocks = cold.candidates(FAR_FUTURE, true);
+        let commit = cold.upload(&blocks).unwrap();
+        let ColdBlock { span, location } = commit.blocks[0];
+        cold.once(commit).unwrap();
+        cold.once(DiscardBlock { thread: GROUP, last: span.last, location }).unwrap();
+        let batch = SavedBatch { created_at, messages, erased_senders: Vec::new(), max_age_s: None };
+        let result = cold.local(RestorableMessagesQuery { thread: GROUP, batch }, Millis(cold.now));
+        assert_eq!((result.restored.len(), result.edited_later, result.unknown), expected);
+    }
 }
