@@ -78,6 +78,8 @@ struct Report {
     members: u32,
     restored: usize,
     files: usize,
+    /// Files that did not return with their messages. A dry run does not check them.
+    files_deleted_by_owners: usize,
     present: u32,
     deleted_by_authors: u32,
     edited_later: u32,
@@ -105,11 +107,14 @@ impl Report {
         if self.name_taken {
             outln!("  the channel is now private, because another public channel has its name");
         }
+        if self.files_deleted_by_owners > 0 {
+            outln!("  skipped {} files that were deleted by or with their owners", self.files_deleted_by_owners);
+        }
         for (count, why) in [
             (self.deleted_by_authors, "were deleted by or with their authors, or have disappeared"),
             (self.edited_later, "were edited later: repeat the command with a later time"),
             (self.too_old, "would be erased again: raise the maximum age of the thread, its tenant or the cluster"),
-            (self.unknown, "belong to a history that an earlier restore has replaced"),
+            (self.unknown, "belong to a replaced history, or whose later edits are no longer known"),
         ] {
             if count > 0 {
                 outln!("  skipped {count} that {why}");

@@ -113,7 +113,7 @@ impl Transfer<'_> {
         // An erased thread gets its own maximum age back.
         let max_age_s = saved.max_age_s.filter(|_| condition == ThreadCondition::Erased);
         let empty = SavedBatch { created_at: saved.created_at, messages: vec![], erased_senders: vec![], max_age_s };
-        let (mut after, mut files) = (Seq(0), BTreeSet::new());
+        let (mut after, mut files, mut deleted) = (Seq(0), BTreeSet::new(), BTreeSet::new());
         loop {
             let mut messages = self.saved.messages(thread, after).await?;
             let Some(last) = messages.last() else { break };
@@ -125,13 +125,14 @@ impl Transfer<'_> {
             let named: BTreeSet<AssetId> = messages.iter().flat_map(|it| it.assets.iter().copied()).collect();
             if !dry_run && !messages.is_empty() {
                 count_skipped(report, &result);
-                let stored = Box::pin(self.files(thread, &named)).await?;
+                let stored = Box::pin(self.files(thread, &named, &mut deleted)).await?;
                 let step = MessagesStep { batch: SavedBatch { messages, ..empty.clone() }, files: stored };
                 result = self.destination.messages(thread, step, false).await?;
             }
             count_skipped(report, &result);
             files.extend(named);
-            (report.restored, report.files) = (report.restored + result.restored.len(), files.len());
+            report.restored += result.restored.len();
+            (report.files, report.files_deleted_by_owners) = (files.difference(&deleted).count(), deleted.len());
         }
         if ends_deletion {
             let public_creator = saved.public_creator.filter(|_| condition == ThreadCondition::Erased);
@@ -141,8 +142,13 @@ impl Transfer<'_> {
         Ok(())
     }
 
-    /// Restores the rows and then the bytes of files, and returns those that the cluster accepted.
-    async fn files(&mut self, thread: ThreadId, named: &BTreeSet<AssetId>) -> Result<Vec<AssetId>, CliError> {
+    /// Restores the rows and then the bytes of files, and returns those that the cluster accepted. It adds the others to `deleted`.
+    async fn files(
+        &mut self,
+        thread: ThreadId,
+        named: &BTreeSet<AssetId>,
+        deleted: &mut BTreeSet<AssetId>,
+    ) -> Result<Vec<AssetId>, CliError> {
         let all: Vec<AssetId> = named.iter().copied().collect();
         let mut stored = Vec::new();
         for ids in all.chunks(FILES_MAX) {
@@ -150,9 +156,11 @@ impl Transfer<'_> {
             for id in ids {
                 files.extend(self.saved.file(*id).await?);
             }
+            let offered: Vec<AssetId> = files.iter().map(|file| file.id).filter(|id| ids.contains(id)).collect();
             let step = ThreadRestoreStep::Files(FilesStep { files });
             let kept = self.destination.send(thread, false, step.clone()).await?.files;
             stored.extend(kept.iter().map(|file| file.id).filter(|id| ids.contains(id)));
+            deleted.extend(offered.into_iter().filter(|id| kept.iter().all(|file| file.id != *id)));
             let files: Vec<BackupFile> = kept.into_iter().filter_map(|it| BackupFile::of(it.id, *it.asset)).collect();
             Box::pin(self.restorer.referenced(&files)).await?;
             // The continuous backup copies a file when it ships this command, and the first one preceded the bytes.
