@@ -149,7 +149,9 @@ impl BackupStore {
 
     pub(super) async fn put_manifest(&self, manifest: &Manifest) -> Result<(), BackupStoreError> {
         let seal = |it: &Manifest| manifest::seal(it).map_err(|error| BackupStoreError::Unusable(error.to_string()));
-        let (file, summary) = (seal(manifest)?, seal(&Manifest { secret: Hidden(String::new()), ..manifest.clone() })?);
+        let stored = Manifest { public_key_only: !self.reads_content(), ..manifest.clone() };
+        let file = seal(&stored)?;
+        let summary = seal(&Manifest { secret: Hidden(String::new()), ..stored })?;
         self.put_summarized(&Self::manifest_place(manifest.backup_id), file.into(), summary.into()).await
     }
 

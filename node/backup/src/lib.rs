@@ -51,7 +51,7 @@ pub use files::{
 };
 pub use key::{BackupKey, Generation, KeyId};
 pub use make::{MadeShard, MakeError, Making};
-pub use prune::{PrunePolicy, Pruned, prune};
+pub use prune::{PROTECTED_DAYS, PrunePolicy, Pruned, prune};
 pub use read::{Part, parts};
 pub use selection::{Selected, Selection, Target, latest_of, select};
 pub use space::DataDisk;

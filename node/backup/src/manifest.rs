@@ -111,6 +111,9 @@ pub struct Manifest {
     /// Whether a recovery built this backup from data directories.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub recovered: bool,
+    /// Whether its writer had only the public key. It is set when the manifest is stored.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub public_key_only: bool,
     /// The version that made it.
     pub version: String,
     /// The cluster it is of.
@@ -327,6 +330,7 @@ pub(super) mod tests {
             finished_at: None,
             replayed: false,
             recovered: false,
+            public_key_only: false,
             version: "1.2.3".into(),
             cluster_id: ClusterId([7; 16]),
             incarnation: None,

@@ -5,7 +5,8 @@
 //! Invariants: a cluster's backups and log are deleted only if a later backup, of that cluster or of the one that was restored in
 //! its place, is known to be complete. Manifests are deleted first, so an interruption leaves no backup that lacks objects. Nothing
 //! that an unreadable backup may reference is deleted. A compromised node can write any manifest, so a manifest never shortens the
-//! retention period of another, and one that was stored before its own date displaces none.
+//! retention period of another, and one that was stored before its own date displaces none. If any backup was made with only a public
+//! key, a backup displaces none until it has been stored for the whole retention period, by the location's own clock.
 
 use super::files::{self, segments};
 use super::lease::{Job, Lease};
@@ -26,6 +27,9 @@ const CONCURRENCY: usize = 8;
 /// A cluster that has stored nothing for this long has stopped. The longest interval of a schedule is 31 days.
 const STOPPED_AFTER_MS: u64 = 32 * 24 * 3_600_000;
 
+/// The retention period of a location that is written with a public key, unless the policy has one.
+pub const PROTECTED_DAYS: u64 = 14;
+
 /// What to keep.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct PrunePolicy {
@@ -35,6 +39,8 @@ pub struct PrunePolicy {
     pub since: Option<Millis>,
     /// Keep the backups of all other clusters, except those that this one has replaced.
     pub only: Option<Origin>,
+    /// Let recent backups displace older ones even if they were made with a public key, although a node can forge those.
+    pub trusts_recent: bool,
     /// Only report what would be deleted.
     pub is_dry_run: bool,
 }
@@ -54,7 +60,9 @@ pub struct Pruned {
     pub file_bytes: u64,
     /// The bytes of shipped log, with its files.
     pub log_bytes: u64,
-    /// The reasons for keeping more than the policy requires.
+    /// The number of backups that were kept only because later ones could be forged.
+    pub protected: usize,
+    /// The other reasons for keeping more than the policy requires.
     pub warnings: Vec<String>,
 }
 
@@ -68,7 +76,14 @@ pub async fn prune(store: &BackupStore, policy: PrunePolicy, id: BackupId) -> Re
         return Err(BackupStoreError::Unusable(format!("these credentials cannot delete objects in {store}")));
     }
     let lease = if policy.is_dry_run { None } else { Some(Lease::begin(store, Job::Prune, id).await?) };
-    let mut pruner = Pruner { store, policy, lease, postdated: BTreeSet::new(), pruned: Pruned::default() };
+    let mut pruner = Pruner {
+        store,
+        policy,
+        lease,
+        postdated: BTreeSet::new(),
+        on_probation: BTreeSet::new(),
+        pruned: Pruned::default(),
+    };
     let result = Box::pin(pruner.run(super::begun_at(id))).await;
     if let Some(lease) = pruner.lease {
         if let Err(error) = store.expire_deletions(super::begun_at(id)).await {
@@ -113,12 +128,15 @@ struct Pruner<'a> {
     lease: Option<Lease>,
     /// The backups whose manifests were stored before their own dates.
     postdated: BTreeSet<BackupId>,
+    /// The backups that were stored within the retention period of a location that is written with a public key. They are kept,
+    /// and displace no other.
+    on_probation: BTreeSet<BackupId>,
     pruned: Pruned,
 }
 
 impl Pruner<'_> {
     /// The backups of each cluster, newest first.
-    async fn clusters(&mut self) -> Result<BTreeMap<Origin, Vec<Manifest>>, BackupStoreError> {
+    async fn clusters(&mut self, now: Millis) -> Result<BTreeMap<Origin, Vec<Manifest>>, BackupStoreError> {
         let catalog = self.store.catalog().await?;
         if let Some((id, why)) = catalog.unreadable.first() {
             return Err(if catalog.locked.contains(id) {
@@ -133,10 +151,17 @@ impl Pruner<'_> {
         }
         let stored: BTreeMap<Place, Millis> =
             self.store.list(BACKUPS).await?.iter().map(|it| (it.location.clone(), modified(it))).collect();
+        // A node can forge manifests without this flag, but cannot delete those that have it.
+        let is_protected = !self.policy.trusts_recent && catalog.backups.iter().any(|backup| backup.public_key_only);
+        let since = self.policy.since.unwrap_or(Millis(now.0.saturating_sub(PROTECTED_DAYS * 24 * 3_600_000)));
         let mut clusters: BTreeMap<Origin, Vec<Manifest>> = BTreeMap::new();
         for backup in catalog.backups.into_iter().rev() {
             let (id, claimed) = (backup.backup_id, backup.made_at.0.max(super::begun_at(backup.backup_id)));
-            if stored.get(&BackupStore::manifest_place(id)).is_none_or(|time| claimed.0 > time.0 + STORE_SKEW_MS) {
+            let stored_at = stored.get(&BackupStore::manifest_place(id));
+            if is_protected && stored_at.is_none_or(|time| *time >= since) {
+                self.on_probation.insert(id);
+            }
+            if stored_at.is_none_or(|time| claimed.0 > time.0 + STORE_SKEW_MS) {
                 self.postdated.insert(id);
                 self.pruned.warnings.push(format!(
                     "backup {id} was stored before its own date, so it is forged or a clock is wrong; it replaces no other"
@@ -148,7 +173,7 @@ impl Pruner<'_> {
     }
 
     async fn run(&mut self, now: Millis) -> Result<(), BackupStoreError> {
-        let (store, mut clusters) = (self.store, self.clusters().await?);
+        let (store, mut clusters) = (self.store, self.clusters(now).await?);
         let (mut expired, mut log_starts) = (Vec::new(), BTreeMap::new());
         for (&origin, backups) in &mut clusters {
             let oldest = if self.policy.only.is_none_or(|only| only == origin) {
@@ -224,7 +249,7 @@ impl Pruner<'_> {
         Ok(shards)
     }
 
-    /// The position of the oldest backup to keep, among those of one cluster, newest first; `None` if none is complete.
+    /// The position of the oldest backup to keep, among those of one cluster, newest first; `None` to keep all.
     async fn oldest_kept(&mut self, backups: &[Manifest]) -> Result<Option<usize>, BackupStoreError> {
         let PrunePolicy { keep, since, .. } = self.policy;
         // Restores by 0.4.0 stored their results, which must not displace the backups that the log starts from.
@@ -232,7 +257,16 @@ impl Pruner<'_> {
         let counted: Vec<usize> = (0..backups.len()).filter(|index| counts(&backups[*index])).collect();
         let recent = counted.iter().rfind(|index| since.is_some_and(|since| backups[**index].made_at.0 >= since));
         let Some(&by_policy) = counted.iter().take(keep.max(1)).next_back().max(recent) else { return Ok(None) };
-        for index in counted {
+        let is_on_probation = |backup: &Manifest| self.on_probation.contains(&backup.backup_id);
+        let trusted: Vec<usize> = counted.into_iter().filter(|index| !is_on_probation(&backups[*index])).collect();
+        let Some(&newest_trusted) = trusted.first() else {
+            self.pruned.protected += backups.len() - 1 - by_policy;
+            return Ok(None);
+        };
+        let protected = backups.iter().rposition(is_on_probation).unwrap_or(0).max(newest_trusted);
+        self.pruned.protected += protected.saturating_sub(by_policy);
+        let by_policy = by_policy.max(protected);
+        for index in trusted {
             let backup = &backups[index];
             if has_all_messages(self.store, backup, backups[index + 1..].last()).await? {
                 if index > by_policy {
@@ -242,7 +276,7 @@ impl Pruner<'_> {
             }
         }
         self.pruned.warnings.push(format!(
-            "all backups of cluster {} were kept, because each lacks messages; see `messenger backup verify`",
+            "all backups of cluster {} were kept, because each that could replace others lacks messages; see `messenger backup verify`",
             backups[0].cluster_id
         ));
         Ok(None)

@@ -114,7 +114,14 @@ fn kept(config: &BackupConfig, cluster: Origin, now: Millis) -> Option<PrunePoli
         period = period.max(u64::from(config.keep) * u64::from(config.every_seconds) * 1_000);
     }
     let since = (period > 0).then(|| Millis(now.0.saturating_sub(period)));
-    Some(PrunePolicy { keep: config.keep as usize, since, only: Some(cluster), ..PrunePolicy::default() })
+    // A node that can prune has no need to forge a backup in order to delete one.
+    Some(PrunePolicy {
+        keep: config.keep as usize,
+        since,
+        only: Some(cluster),
+        trusts_recent: true,
+        ..PrunePolicy::default()
+    })
 }
 
 /// The schedule of a node.

@@ -45,6 +45,7 @@ impl Plan {
             finished_at: None,
             replayed: false,
             recovered: true,
+            public_key_only: false,
             version: env!("CARGO_PKG_VERSION").into(),
             cluster_id: self.cluster,
             incarnation: Some(IncarnationId(self.cluster.0)),

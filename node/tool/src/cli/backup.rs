@@ -30,7 +30,7 @@ use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
 use messenger_backup::log::History;
 use messenger_backup::manifest::Manifest;
-use messenger_backup::{BackupStore, BackupStoreError, PrunePolicy, Restorer, fresh_id, prune};
+use messenger_backup::{BackupStore, BackupStoreError, PROTECTED_DAYS, PrunePolicy, Restorer, fresh_id, prune};
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
 use nix::sys::stat::{Mode, umask};
@@ -69,7 +69,11 @@ const PRUNE_EXAMPLES: &str = "Examples:
 
 Also deletes files that only the deleted backups included, the log before the oldest remaining backup, and data left
 by interrupted backups. Older backups are kept until a later one is verified to have all of its messages. Needs the
-secret keys of all backups. Fails while a backup is in progress.";
+secret keys of all backups. Fails while a backup is in progress.
+
+If any backup was made with only a public key, a compromised node could add forged ones. The command then also keeps
+all backups that the location received in the last 14 days, or --keep-days, and the last one before them. With
+--keep-days 0, only --keep applies.";
 
 /// Create, list, verify and prune backups
 #[derive(Debug, Args)]
@@ -190,7 +194,7 @@ struct PruneArgs {
     /// Number of backups to keep for each cluster
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: u32,
-    /// Also keep all backups from the last DAYS days
+    /// Also keep all backups from the last DAYS days [default: 14 if backups are made with a public key, otherwise 0]
     #[arg(long, value_name = "DAYS")]
     keep_days: Option<u16>,
     /// Show what would be deleted, and change nothing
@@ -341,10 +345,23 @@ async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
     let store = args.place.writable()?.open().await?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let since = args.keep_days.map(|days| Millis((now as u64).saturating_sub(u64::from(days) * 86_400_000)));
-    let policy = PrunePolicy { keep: args.keep as usize, since, only: None, is_dry_run: args.dry_run };
+    let policy = PrunePolicy {
+        keep: args.keep as usize,
+        since,
+        only: None,
+        trusts_recent: args.keep_days == Some(0),
+        is_dry_run: args.dry_run,
+    };
     let pruned = prune(&store, policy, fresh_id(Millis(now as u64))).await?;
     for warning in &pruned.warnings {
         eprintln!("warning: {warning}");
+    }
+    if pruned.protected > 0 && args.keep_days.is_none() {
+        eprintln!(
+            "note: kept {} backups in addition to --keep, because a backup that is made with a public key replaces no \
+             other for {PROTECTED_DAYS} days; --keep-days changes that period",
+            pruned.protected
+        );
     }
     let backups: Vec<String> = pruned.backups.iter().map(ToString::to_string).collect();
     match args.place.output {

@@ -84,7 +84,8 @@ async fn protected_backups_survive_a_key_change_and_are_pruned_elsewhere() {
     cluster.terminate(1);
     cluster.wait_gone(1);
 
-    let pruned = parsed(&as_host(&["prune", "--keep", "1"]));
+    assert_eq!(parsed(&as_host(&["prune", "--keep", "1"]))["backups"], json!([]), "the newer backup could be forged");
+    let pruned = parsed(&as_host(&["prune", "--keep", "1", "--keep-days", "0"]));
     assert_eq!((&pruned["backups"][0], &pruned["warnings"]), (&listed["backups"][0]["backup_id"], &json!([])));
     assert_eq!(parsed(&as_host(&["verify"]))["needed_keys"][0], backup["key"]);
     let copy = tempfile::tempdir().expect("a temporary directory");

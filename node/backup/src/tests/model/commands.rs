@@ -148,8 +148,12 @@ impl Cluster {
     }
 
     pub(super) async fn prune(&self, store: &BackupStore, keep: u8, is_scheduled: bool) -> Outcome {
-        let policy =
-            PrunePolicy { keep: keep.into(), only: is_scheduled.then(|| self.origin()), ..PrunePolicy::default() };
+        let policy = PrunePolicy {
+            keep: keep.into(),
+            only: is_scheduled.then(|| self.origin()),
+            trusts_recent: true,
+            ..PrunePolicy::default()
+        };
         prune(store, policy, fresh_id(self.now())).await.map(drop)
     }
 

@@ -229,3 +229,37 @@ fn forged_manifests_do_not_displace_real_backups() {
         assert!(prune_since(None).await.unwrap_err().to_string().contains("the manifest of another backup"));
     });
 }
+
+#[test]
+fn backups_that_a_public_key_made_displace_none_until_the_location_has_had_them_for_the_whole_period() {
+    simulate(async {
+        let key = BackupKey::generate();
+        let world = protected(&key, false).await;
+        world.process.advance(HOUR);
+        let (real, host) = (back_up(&world).await, on_pruning_host(&world, &key));
+        let prune_with = async |policy: PrunePolicy| prune(&host, policy, fresh_id(world.live.now())).await.unwrap();
+        let pruned = prune_with(PrunePolicy::default()).await;
+        assert_eq!((pruned.backups.len(), pruned.protected), (0, 1));
+
+        // Both real backups are older than the period. The forged ones do not admit to a public key.
+        let now = world.process.advance(20 * 24 * HOUR).0;
+        for time in [real.made_at.0.0 + HOUR, now - HOUR, now, now + 48 * HOUR] {
+            let forged = Manifest { backup_id: fresh_id(Millis(time)), made_at: Rfc3339(Millis(time)), ..real.clone() };
+            let sealed = crate::manifest::seal(&forged).unwrap();
+            world.store.put(&BackupStore::manifest_place(forged.backup_id), sealed.into()).await.unwrap();
+        }
+        world.process.advance(13 * 24 * HOUR);
+        assert_eq!(prune_with(PrunePolicy::default()).await.backups.len(), 1);
+        assert_eq!(host.backups().await.unwrap()[0], real.backup_id);
+        assert!(crate::tests::verify(&host, real.backup_id).await.is_intact());
+
+        let dry_run = PrunePolicy { is_dry_run: true, ..PrunePolicy::default() };
+        for (policy, count) in [
+            (PrunePolicy { since: Some(Millis(now - 24 * HOUR)), ..dry_run }, 0),
+            (PrunePolicy { since: Some(Millis(now + 24 * HOUR)), ..dry_run }, 3),
+            (PrunePolicy { trusts_recent: true, ..dry_run }, 3),
+        ] {
+            assert_eq!(prune_with(policy).await.backups.len(), count, "{policy:?}");
+        }
+    });
+}

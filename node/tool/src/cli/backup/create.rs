@@ -109,6 +109,7 @@ pub async fn create(
         finished_at: Some(end.now),
         replayed: false,
         recovered: false,
+        public_key_only: false,
         version: env!("CARGO_PKG_VERSION").into(),
         cluster_id: cluster,
         incarnation,
