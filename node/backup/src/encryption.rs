@@ -278,6 +278,15 @@ impl BackupStore {
         public.map_or(Ok(()), |key| Err(self.encryption.missing_key("reading the backups", Some(key))))
     }
 
+    /// Fails if the key file has only public keys.
+    ///
+    /// # Errors
+    /// [`BackupStoreError::MissingKey`].
+    pub fn require_any_secret_key(&self) -> Result<(), BackupStoreError> {
+        let has_one = self.encryption.key().is_some_and(|keys| keys.ids().into_iter().any(|key| keys.has_secret(key)));
+        if has_one { Ok(()) } else { self.require_secret_keys() }
+    }
+
     /// The keys of the key file, each with whether this store has read content that needs it.
     #[must_use]
     pub fn key_usage(&self) -> Vec<(KeyId, bool)> {

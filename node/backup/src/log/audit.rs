@@ -47,13 +47,16 @@ pub(in super::super) struct Audit {
     pub(in super::super) faults: Vec<String>,
     /// The path of each fault that is an unreadable object.
     pub(in super::super) paths: Vec<(String, String)>,
+    /// One line for each segment whose key is missing, and for the entries that such segments may have.
+    pub(in super::super) locked: Vec<String>,
     /// Whether entries after the newest backup are missing.
     pub(in super::super) is_latest_damaged: bool,
     pub(in super::super) repaired: u64,
     pub(in super::super) needs: BTreeMap<Group, Needs>,
 }
 
-/// Reads the log that follows the backups of `recorded`. With `repairs`, it rebuilds damaged progress objects.
+/// Reads the log that follows the backups of `recorded`. With `repairs`, it rebuilds damaged progress objects, and fails
+/// if a key is missing.
 pub(in super::super) async fn audit(
     store: &BackupStore,
     recorded: &History,
@@ -61,17 +64,23 @@ pub(in super::super) async fn audit(
     repairs: bool,
 ) -> Result<Audit, BackupStoreError> {
     let (origin, mut audit) = (recorded.origin(), Audit::default());
-    let scan = Scan::read(Downloads::since(store, origin, recorded.backups[0].made_at.0).await?).await?;
+    let mut downloads = Downloads::since(store, origin, recorded.backups[0].made_at.0).await?;
+    downloads.locked = (!repairs).then(Vec::new);
+    let scan = Scan::read(downloads).await?;
+    audit.locked = scan.locked;
     let mut history = recorded.clone();
     history.merge(&scan.timelines);
     let (plans, nothing) = (history.plans(), Progress::default());
     for plan in &plans {
         let (found, before) = (scan.timelines.get(&plan.route.timeline).unwrap_or(&nothing), audit.faults.len());
         for (shard, span) in (0..).zip(&plan.shards) {
-            let missing = found.first_missing(shard, span.after, span.last);
-            audit.faults.extend(missing.map(|(after, last)| {
-                format!("shard {shard}: log entries {} to {last} are damaged or missing", after + 1)
-            }));
+            let Some((after, last)) = found.first_missing(shard, span.after, span.last) else { continue };
+            let entries = format!("shard {shard}: log entries {} to {last}", after + 1);
+            if audit.locked.is_empty() {
+                audit.faults.push(format!("{entries} are damaged or missing"));
+            } else {
+                audit.locked.push(format!("{entries} are in no segment that these keys can read"));
+            }
         }
         audit.is_latest_damaged = audit.faults.len() > before;
     }
@@ -191,7 +200,11 @@ pub(in super::super) async fn shipped_after(
 ) -> Result<Vec<BackupFile>, BackupStoreError> {
     let mut files = Vec::new();
     for history in History::of_backups(store, std::slice::from_ref(base)).await? {
-        for needs in audit(store, &history, &Uploads::new(), false).await?.needs.into_values() {
+        let found = audit(store, &history, &Uploads::new(), false).await?;
+        if let Some(why) = found.locked.into_iter().next() {
+            return Err(BackupStoreError::MissingKey(why));
+        }
+        for needs in found.needs.into_values() {
             files.extend(needs.files);
         }
     }

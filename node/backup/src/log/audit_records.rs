@@ -9,7 +9,7 @@ use super::super::manifest::Origin;
 use super::super::store::{BackupStore, BackupStoreError};
 use super::segments::{seal, unseal};
 use super::{AUDIT, CONCURRENCY, LOG, NODE_SKEW_MS, folder};
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{ClusterId, Millis};
 use object_store::path::Path as Place;
@@ -111,6 +111,8 @@ pub struct AuditReader {
     pub gaps: Vec<String>,
     /// One line for each damaged object that was read.
     pub damage: Vec<String>,
+    /// One line for each object that was skipped because its secret key is missing.
+    pub locked: Vec<String>,
 }
 
 impl AuditReader {
@@ -137,21 +139,37 @@ impl AuditReader {
         let gaps = gaps(&objects, &period);
         objects.retain(|object| overlaps(&period, object.first, object.last));
         let (store, unread) = (store.clone(), objects.into());
-        Ok(Self { store, period, unread, pending: BTreeSet::new(), clusters, gaps, damage: Vec::new() })
+        Ok(Self {
+            store,
+            period,
+            unread,
+            pending: BTreeSet::new(),
+            clusters,
+            gaps,
+            damage: Vec::new(),
+            locked: Vec::new(),
+        })
     }
 
     /// The next records, as JSON, which can be none; `None` at the end.
     ///
     /// # Errors
-    /// The location's error. Damage is not an error.
+    /// The location's error. Neither damage nor a missing key is an error.
     pub async fn read(&mut self) -> Result<Option<Vec<String>>, BackupStoreError> {
         let batch: Vec<Stored> = self.unread.drain(..CONCURRENCY.min(self.unread.len())).collect();
         if batch.is_empty() {
             return Ok(None);
         }
         let reads: Vec<_> = batch.iter().map(|object| self.store.find(&object.place)).collect();
-        let contents = try_join_all(reads).await?;
+        let contents = join_all(reads).await;
         for (object, content) in batch.iter().zip(contents) {
+            let content = match content {
+                Err(BackupStoreError::MissingKey(why)) => {
+                    self.locked.push(why);
+                    continue;
+                }
+                content => content?,
+            };
             let Some(content) = content.as_ref().and_then(unseal) else {
                 // Pruning may have deleted it since the listing.
                 if self.store.exists(&object.place).await? {
@@ -239,6 +257,21 @@ mod tests {
         append(&store, 1, 1_000_000..1_000_001).await;
         assert_eq!(resume(&store, 1).await.position(), (Millis(201), 20), "a name from the future is ignored");
         assert!(resume(&store, 1).await.append(&store, line(1, 20)).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn records_after_an_object_with_a_missing_key_are_read() {
+        let (directory, keys) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let open = |name: &str, text: &str| {
+            let file = keys.path().join(name);
+            std::fs::write(&file, text).unwrap();
+            BackupStore::open(directory.path().to_str().unwrap()).unwrap().with_key_file(Some(file.as_path())).unwrap()
+        };
+        let (old, new) = (crate::BackupKey::generate(), crate::BackupKey::generate());
+        append(&open("old", &old), 1, 1..3).await;
+        append(&open("both", &format!("{new}{old}")), 1, 3..4).await;
+        let (all, reader) = read(&open("new", &new), ALWAYS).await;
+        assert_eq!((all, reader.locked.len(), reader.damage.len()), (vec![line(1, 3)], 1, 0));
     }
 
     #[tokio::test]

@@ -75,6 +75,8 @@ pub(super) struct Position {
 pub(super) struct Scan {
     pub(super) timelines: Timelines,
     pub(super) damaged: Vec<Place>,
+    /// See [`Downloads::locked`].
+    pub(super) locked: Vec<String>,
     /// The commands that reference file storage, with [`LogSegment::copies_files`].
     pub(super) references: BTreeMap<Position, (Vec<Op>, Option<bool>)>,
     /// By timeline and child.
@@ -95,7 +97,7 @@ impl Scan {
                 scan.timelines.entry(timeline).or_default().add_split(shard, point);
             }
         }
-        Ok(Self { damaged: downloads.damaged, ..scan })
+        Ok(Self { damaged: downloads.damaged, locked: downloads.locked.unwrap_or_default(), ..scan })
     }
 
     fn add(&mut self, segment: &LogSegment) -> Result<(), BackupStoreError> {

@@ -13,7 +13,7 @@ use super::plan::Plan;
 use super::progress::{Progress, Timelines};
 use super::{CONCURRENCY, NODE_SKEW_MS, SEGMENTS, folder};
 use bytes::Bytes;
-use futures_util::future::try_join_all;
+use futures_util::future::join_all;
 use messenger_proto::ids::Millis;
 use messenger_proto::split::Split;
 use messenger_proto::wire::Wire;
@@ -82,6 +82,8 @@ pub(super) struct Downloads {
     places: std::vec::IntoIter<Place>,
     /// Those that were skipped. Their entries may be unneeded, or in other segments.
     pub(super) damaged: Vec<Place>,
+    /// If it is set, a segment whose key is missing is skipped, and the error is added here.
+    pub(super) locked: Option<Vec<String>>,
 }
 
 impl Downloads {
@@ -92,7 +94,7 @@ impl Downloads {
         let mut places: Vec<Place> = objects.into_iter().map(|object| object.location).collect();
         places.retain(|place| time_of(place) >= Some(since));
         places.sort_unstable();
-        Ok(Self { store: store.clone(), places: places.into_iter(), damaged: Vec::new() })
+        Ok(Self { store: store.clone(), places: places.into_iter(), damaged: Vec::new(), locked: None })
     }
 
     pub(super) fn newest(mut self, count: usize) -> Self {
@@ -108,7 +110,7 @@ impl Downloads {
 
     pub(super) fn without(self, skipped: &BTreeSet<Place>) -> Self {
         let places: Vec<Place> = self.places.filter(|place| !skipped.contains(place)).collect();
-        Self { store: self.store, places: places.into_iter(), damaged: self.damaged }
+        Self { store: self.store, places: places.into_iter(), damaged: self.damaged, locked: self.locked }
     }
 
     /// The entries that the summaries of encrypted segments list.
@@ -129,7 +131,14 @@ impl Downloads {
         let places: Vec<Place> = self.places.by_ref().take(CONCURRENCY).collect();
         let reads: Vec<_> = places.iter().map(|place| self.store.find(place)).collect();
         let mut segments = Vec::new();
-        for (object, place) in try_join_all(reads).await?.into_iter().zip(&places) {
+        for (read, place) in join_all(reads).await.into_iter().zip(&places) {
+            let object = match (read, &mut self.locked) {
+                (Err(BackupStoreError::MissingKey(why)), Some(locked)) => {
+                    locked.push(why);
+                    continue;
+                }
+                (read, _) => read?,
+            };
             match object.as_ref().and_then(unseal).and_then(|content| LogSegment::decode_from(content).ok()) {
                 Some(segment) => segments.push(segment),
                 None => self.damaged.push(place.clone()),

@@ -56,7 +56,9 @@ pub struct Verified {
     pub log_faults: Vec<String>,
     /// One line for each damaged or missing copy of a file or a segment.
     pub damaged_files: Vec<String>,
-    /// The path of the object that each of these lines is about, if there is a single one.
+    /// One line for each backup or part of the log that was not verified, because its secret key is missing.
+    pub locked: Vec<String>,
+    /// The path of the object that each line of damage is about, if there is a single one.
     pub paths: BTreeMap<String, String>,
     /// The files that were never copied, for example because file storage had lost them.
     pub omitted_files: BTreeSet<AssetId>,
@@ -85,7 +87,10 @@ impl Verified {
     /// Whether every listed backup and time restores whole.
     #[must_use]
     pub fn is_intact(&self) -> bool {
-        self.damage().next().is_none() && self.omitted_files.is_empty() && self.pending_files == 0
+        self.damage().next().is_none()
+            && self.locked.is_empty()
+            && self.omitted_files.is_empty()
+            && self.pending_files == 0
     }
 
     fn record(&mut self, findings: Vec<Finding>) {
@@ -118,21 +123,20 @@ impl Verification<'_> {
     /// Reads everything in the scope.
     ///
     /// # Errors
-    /// [`BackupStoreError`] if a store is unavailable or a secret key is missing, which implies nothing about the backups.
+    /// [`BackupStoreError`] if a store is unavailable, or if there is no secret key, which implies nothing about the backups.
+    /// Repairs need all secret keys.
     pub async fn run(&self, store: &BackupStore) -> Result<Verified, BackupStoreError> {
-        store.require_secret_keys()?;
-        let Catalog { mut backups, mut unreadable, locked } = match self.scope {
-            Scope::Backup(id) => Catalog { backups: vec![store.manifest(id).await?], ..Catalog::default() },
-            _ => store.catalog().await?,
-        };
-        backups.retain(|backup| !matches!(self.scope, Scope::Cluster(origin) if origin != backup.origin()));
-        // Nodes need not keep the keys of old backups.
-        unreadable.retain(|(id, _)| !(matches!(self.scope, Scope::Cluster(_)) && locked.contains(id)));
+        if self.repairs {
+            store.require_secret_keys()?;
+        }
+        store.require_any_secret_key()?;
+        let mut found = Verified::default();
+        let Catalog { backups, unreadable, .. } = self.unlocked(store, &mut found.locked).await?;
         let histories = History::of_backups(store, &backups).await?;
         let checker = Checker { spares: Spares::new(store), media: self.media, repairs: self.repairs };
         let mut walk =
             Walk { store, checker, found: Verified::default(), uploads: Uploads::new(), seen: Seen::default() };
-        let (newest, mut found) = (backups.last().map(|backup| backup.backup_id), Verified::default());
+        let newest = backups.last().map(|backup| backup.backup_id);
         for shard in 0..backups.iter().map(|backup| backup.shards.len()).max().unwrap_or(0) {
             walk.seen = Seen::default();
             for backup in backups.iter().rev() {
@@ -163,11 +167,39 @@ impl Verification<'_> {
         found.backups = backups;
         found.is_newest_damaged |= unreadable.iter().any(|(id, _)| Some(*id) > newest);
         found.faults.extend(unreadable.into_iter().map(|(_, why)| why));
-        for lines in [&mut found.faults, &mut found.damaged_files, &mut found.log_faults] {
+        for lines in [&mut found.faults, &mut found.damaged_files, &mut found.log_faults, &mut found.locked] {
             lines.sort_unstable();
             lines.dedup();
         }
         Ok(found)
+    }
+
+    /// The manifests in the scope, except those whose secret key is missing. Each of those adds a line to `skipped`.
+    async fn unlocked(&self, store: &BackupStore, skipped: &mut Vec<String>) -> Result<Catalog, BackupStoreError> {
+        let all = match self.scope {
+            Scope::Backup(id) => Catalog { backups: vec![store.manifest(id).await?], ..Catalog::default() },
+            _ => store.catalog().await?,
+        };
+        let mut catalog = Catalog::default();
+        for (id, why) in all.unreadable {
+            if all.locked.contains(&id) {
+                skipped.push(why);
+            } else {
+                catalog.unreadable.push((id, why));
+            }
+        }
+        for backup in all.backups {
+            if matches!(self.scope, Scope::Cluster(origin) if origin != backup.origin()) {
+                continue;
+            }
+            if store.of(backup.generation()).reads_content() {
+                catalog.backups.push(backup);
+            } else {
+                let what = format!("backup {}", backup.backup_id);
+                skipped.push(store.encryption.missing_key(&what, backup.generation().key()).to_string());
+            }
+        }
+        Ok(catalog)
     }
 }
 
@@ -201,6 +233,7 @@ impl Walk<'_> {
         total.faults.extend(found.faults);
         total.log_faults.extend(found.log_faults);
         total.damaged_files.extend(found.damaged_files);
+        total.locked.extend(found.locked);
         total.paths.extend(found.paths);
         total.omitted_files.extend(found.omitted_files);
         total.missing_files.extend(found.missing_files);
@@ -302,6 +335,24 @@ impl Walk<'_> {
         Ok(())
     }
 
+    /// Records the findings about the log's copies. Those can have any key, and one that needs a missing key is not damaged.
+    async fn record_shipped(&mut self, findings: Vec<Finding>) -> Result<(), BackupStoreError> {
+        let mut others = Vec::new();
+        for finding in findings {
+            if let Finding::Damaged(_, Some(place)) = &finding
+                && !self.checker.repairs
+                && let Err(error) = self.store.find(place).await
+            {
+                let BackupStoreError::MissingKey(why) = error else { return Err(error) };
+                self.found.locked.push(why);
+            } else {
+                others.push(finding);
+            }
+        }
+        self.found.record(others);
+        Ok(())
+    }
+
     async fn log(&mut self, history: &History, newest: Option<BackupId>) -> Result<(), BackupStoreError> {
         let audit = log::audit(self.store, history, &self.uploads, self.checker.repairs).await?;
         let (folder, has_newest) =
@@ -310,6 +361,7 @@ impl Walk<'_> {
         self.found.is_newest_damaged |= has_newest && audit.is_latest_damaged;
         self.found.repaired += audit.repaired;
         self.found.log_faults.extend(audit.faults);
+        self.found.locked.extend(audit.locked);
         self.found.paths.extend(audit.paths);
         for (group, needs) in audit.needs {
             let requirement = match group.state {
@@ -320,10 +372,11 @@ impl Walk<'_> {
             };
             let (files, before): (Vec<_>, _) =
                 (needs.files.into_iter().map(|file| (file, requirement)).collect(), self.found.damaged_files.len());
-            self.found.record(self.checker.files(self.store, &folder, &files).await?);
-            self.found.record(
+            let mut findings = self.checker.files(self.store, &folder, &files).await?;
+            findings.extend(
                 self.checker.segments(self.store, Some(&folder), &by_segment(needs.blocks), requirement).await?,
             );
+            Box::pin(self.record_shipped(findings)).await?;
             self.found.is_newest_damaged |= has_newest && group.is_latest && self.found.damaged_files.len() > before;
         }
         Ok(())

@@ -60,8 +60,8 @@ const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
 Reads all backups with their files and logs, and lists damaged or missing data. It needs the secret keys, and
-reports which of them are still needed. Exits with status 6 on damage, and with status 14 if a backup refers to a file
-that has no copy in the location.";
+reports which of them are still needed. Exits with status 6 on damage, with status 2 if it skipped data whose secret
+key is missing, and with status 14 if a backup refers to a file that has no copy in the location.";
 
 const PRUNE_EXAMPLES: &str = "Examples:
   messenger backup prune /var/backups/messenger --keep 14 --dry-run

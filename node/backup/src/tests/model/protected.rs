@@ -263,3 +263,33 @@ fn backups_that_a_public_key_made_displace_none_until_the_location_has_had_them_
         }
     });
 }
+
+#[test]
+fn verification_names_what_needs_a_missing_key_and_checks_the_rest() {
+    simulate(async {
+        let (old, new) = (BackupKey::generate(), BackupKey::generate());
+        let mut world = protected(&old, true).await;
+        world.store = on_node(&world, &format!("{new}{old}"));
+        run(&mut world, &[Failover, SendFile(1), Ship, Ship, Wait]).await;
+        let newest = back_up(&world).await.backup_id;
+        let verify = async |keys: &str| {
+            let (store, verification) =
+                (on_pruning_host(&world, keys), Verification { scope: Scope::All, media: None, repairs: false });
+            let found = Box::pin(verification.run(&store)).await.unwrap();
+            assert!(!found.is_intact() && found.damage().next().is_none() && found.backups.len() == 1, "{found:?}");
+            found
+        };
+        let with_old = verify(&old).await;
+        for name in ["/segments/".to_owned(), newest.to_string()] {
+            assert!(with_old.locked.iter().any(|line| line.contains(&name)), "{name}: {with_old:?}");
+        }
+        let oldest = with_old.backups[0].backup_id.to_string();
+        for keys in [new.clone(), format!("{new}{}", BackupKey::parse(&old).unwrap().public_text())] {
+            let found = verify(&keys).await;
+            assert!(
+                found.backups[0].backup_id == newest && found.locked.iter().any(|it| it.contains(&oldest)),
+                "{found:?}"
+            );
+        }
+    });
+}

@@ -3,7 +3,7 @@
 //! Owns: copying the records of running nodes, and printing stored ones.
 //! Must not know: how records are stored.
 
-use super::PlaceArgs;
+use super::{PlaceArgs, key};
 use crate::cli::audit::{FilterArgs, MORE_RESULTS, line};
 use crate::cli::operators::{AdminArgs, Query};
 use crate::cli::people::Usernames;
@@ -25,7 +25,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   messenger backup audit s3://bucket/messenger --since 24h --status 403 --output json
 
 Prints the audit records of all nodes, oldest first, like `messenger audit`. It needs no running cluster. Exits with
-status 6 if it skipped a damaged object.";
+status 6 if it skipped a damaged object, and otherwise with status 2 if it skipped one whose secret key is missing.";
 
 #[derive(Debug, Args)]
 pub(super) struct StoredAuditArgs {
@@ -47,6 +47,7 @@ fn user_id(text: &str) -> Result<UserId, &'static str> {
 
 pub(super) async fn run(args: &StoredAuditArgs) -> Result<(), CliError> {
     let (store, query) = (args.place.open().await?, args.filter.query(args.user.clone()));
+    store.require_any_secret_key()?;
     let mut reader = AuditReader::open(&store, args.cluster, query.since..query.until).await?;
     warn_of_gaps(&reader);
     match reader.clusters.len() {
@@ -68,7 +69,7 @@ pub(super) async fn run(args: &StoredAuditArgs) -> Result<(), CliError> {
             }
         }
     }
-    verdict(&reader.damage)
+    verdict(&reader.damage).and(key::verdict(&reader.locked))
 }
 
 fn warn_of_gaps(reader: &AuditReader) {
@@ -77,12 +78,12 @@ fn warn_of_gaps(reader: &AuditReader) {
     }
 }
 
-/// Reads all stored records, and returns a line for each damaged object.
-pub(super) async fn find_damage(store: &BackupStore) -> Result<Vec<String>, CliError> {
+/// Reads all stored records, and returns a line for each damaged object, and one for each whose key is missing.
+pub(super) async fn find_damage(store: &BackupStore) -> Result<(Vec<String>, Vec<String>), CliError> {
     let mut reader = AuditReader::open(store, None, Millis(0)..Millis(u64::MAX)).await?;
     warn_of_gaps(&reader);
     while reader.read().await?.is_some() {}
-    Ok(reader.damage)
+    Ok((reader.damage, reader.locked))
 }
 
 pub(super) fn verdict(damage: &[String]) -> Result<(), CliError> {

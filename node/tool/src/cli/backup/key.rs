@@ -58,6 +58,17 @@ impl KeyArgs {
     }
 }
 
+/// Prints a line for each item that a command skipped for lack of a key, and fails if there is any.
+pub(super) fn verdict(locked: &[String]) -> Result<(), CliError> {
+    for line in locked {
+        eprintln!("warning: {line}");
+    }
+    if locked.is_empty() {
+        return Ok(());
+    }
+    Err(CliError::Usage("some backups or objects were skipped: add their secret keys to the key file".into()))
+}
+
 fn create(path: &Path, text: &str) -> Result<(), CliError> {
     let written = File::options().write(true).create_new(true).mode(0o600).open(path).and_then(|mut file| {
         file.write_all(text.as_bytes())?;

@@ -4,7 +4,7 @@
 //! Must not know: how a backup is checked.
 
 use super::super::{CliError, Output, terminal};
-use super::{VerifyArgs, audit, line, size};
+use super::{VerifyArgs, audit, key, line, size};
 use messenger_backup::manifest::Manifest;
 use messenger_backup::{BackupStore, LocalFiles, Scope, Verification, Verified, remove_damaged};
 use messenger_storage::media::{Media, Pace};
@@ -25,19 +25,21 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             .run(&store)
             .await;
     spinner.finish_and_clear();
-    let found = found?;
-    let audit_faults = if args.backup.is_none() { Box::pin(audit::find_damage(&store)).await? } else { Vec::new() };
-    let audited = audit::verdict(&audit_faults);
+    let mut found = found?;
+    let (audit_faults, locked) =
+        if args.backup.is_none() { Box::pin(audit::find_damage(&store)).await? } else { (Vec::new(), Vec::new()) };
+    found.locked.extend(locked);
+    let (audited, unlocked) = (audit::verdict(&audit_faults), key::verdict(&found.locked));
     if args.remove_damaged {
         for path in Box::pin(remove_damaged(&store, &found)).await? {
             eprintln!("deleted the damaged object {path}");
         }
     }
     let Some(newest) = found.backups.last() else {
-        return Err(found.faults.first().map_or_else(
-            || CliError::Usage(format!("no backup found in {store}")),
-            |why| CliError::CorruptData(why.clone()),
-        ));
+        return match found.faults.first() {
+            Some(why) => Err(CliError::CorruptData(why.clone())),
+            None => unlocked.and(Err(CliError::Usage(format!("no backup found in {store}")))),
+        };
     };
     let Verified { faults, log_faults, files, file_bytes, missing_files, damaged_files, .. } = &found;
     let omitted: Vec<String> = found.omitted_files.iter().map(ToString::to_string).collect();
@@ -48,11 +50,11 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
             "log_faults": log_faults, "missing_files": media.is_some().then_some(missing_files),
             "damaged_files": of_files(damaged_files), "omitted_files": of_files(&omitted),
             "pending_files": found.pending_files, "backups": found.backups.len(),
-            "needed_keys": needed_keys(&store),
+            "needed_keys": needed_keys(&store), "locked": found.locked,
             "audit_faults": audit_faults, "intact": found.is_intact() && missing_files.is_empty() && audited.is_ok(),
         });
         outln!("{result}");
-        return verdict(newest, &found).and(audited).and_then(|()| completeness(&found, media.is_some()));
+        return verdict(newest, &found).and(audited).and(unlocked).and_then(|()| completeness(&found, media.is_some()));
     }
     for problem in found.damage().chain(missing_files) {
         outln!("{problem}");
@@ -62,7 +64,7 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     }
     verdict(newest, &found)?;
     print_success(newest, &found);
-    if args.backup.is_none() {
+    if args.backup.is_none() && unlocked.is_ok() {
         for (key, is_used) in store.key_usage() {
             outln!("key {key} is {}", if is_used { "needed" } else { "not needed by these backups or their log" });
         }
@@ -70,7 +72,7 @@ pub(super) async fn run(args: &VerifyArgs) -> Result<(), CliError> {
     if media.is_some() {
         outln!("all {files} photos and files are present, {}", size(*file_bytes));
     }
-    audited?;
+    audited.and(unlocked)?;
     completeness(&found, media.is_some())
 }
 
