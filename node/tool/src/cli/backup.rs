@@ -11,6 +11,7 @@ mod create;
 mod delete;
 mod fetch;
 mod key;
+mod list;
 mod moment;
 pub mod recover;
 pub mod restore;
@@ -28,7 +29,6 @@ pub(super) use key::KeyArgs;
 use super::operators::AdminArgs;
 use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
-use messenger_backup::log::History;
 use messenger_backup::manifest::Manifest;
 use messenger_backup::{BackupStore, BackupStoreError, PROTECTED_DAYS, PrunePolicy, Restorer, fresh_id, prune};
 use messenger_base::api::time::Rfc3339;
@@ -52,7 +52,10 @@ secret and message metadata (who writes to whom), so encrypt it with --key-file 
 const LIST_EXAMPLES: &str = "\
 Examples:
   messenger backup list /var/backups/messenger
-  messenger backup list s3://bucket/messenger --output json";
+  messenger backup list s3://bucket/messenger --output json
+
+A backup whose manifest cannot be read is listed as (damaged), or as (locked) if its key is missing. The command then
+exits with status 6 or 2, respectively.";
 
 const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify /var/backups/messenger
@@ -223,7 +226,7 @@ pub async fn run(args: BackupArgs) -> Result<(), CliError> {
     umask(Mode::from_bits_truncate(0o077));
     match args.command {
         BackupCommand::Create(args) => make(&args).await,
-        BackupCommand::List(args) => list(&args).await,
+        BackupCommand::List(args) => list::run(&args).await,
         BackupCommand::Verify(args) => verify::run(&args).await,
         BackupCommand::Audit(args) => audit::run(&args).await,
         BackupCommand::Prune(args) => let_go(&args).await,
@@ -302,43 +305,6 @@ pub(super) async fn copy_files_back(
     let result = Box::pin(restorer.files_of(manifest, |files| bar.inc(files))).await;
     bar.finish_and_clear();
     result
-}
-
-async fn list(args: &ListArgs) -> Result<(), CliError> {
-    let store = args.place.open().await?;
-    let mut rows = Vec::new();
-    let backups = store.backups().await?;
-    if backups.is_empty() && args.place.output == Output::Text {
-        eprintln!("no backup found in {store}");
-    }
-    for backup in backups {
-        match store.manifest(backup).await {
-            Ok(manifest) if args.place.output == Output::Text => outln!("{}", line(&manifest)),
-            Ok(manifest) => rows.push(row(&manifest)),
-            // The others may be good.
-            Err(error) => eprintln!("messenger: {error}"),
-        }
-    }
-    let mut windows = Vec::new();
-    for history in History::read_all(&store).await? {
-        let cluster = history.origin().cluster.to_string();
-        if history.has_damaged_progress() {
-            eprintln!(
-                "warning: the log of cluster {cluster} has a damaged index, so restorable times may be missing here; \
-                 `messenger restore` does not need that index"
-            );
-        }
-        for window in history.windows() {
-            if args.place.output == Output::Text {
-                outln!("restorable with --at: {window}  cluster {cluster}");
-            }
-            windows.push(json!({ "cluster_id": cluster, "from": Rfc3339(window.from), "to": Rfc3339(window.to) }));
-        }
-    }
-    if args.place.output == Output::Json {
-        outln!("{}", json!({ "backups": rows, "windows": windows }));
-    }
-    Ok(())
 }
 
 async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
