@@ -90,7 +90,11 @@ async fn protected_backups_survive_a_key_change_and_are_pruned_elsewhere() {
     assert_eq!(parsed(&as_host(&["verify"]))["needed_keys"][0], backup["key"]);
     let copy = tempfile::tempdir().expect("a temporary directory");
     export(&store, copy.path());
-    let restored = Cluster::restored_encrypted(SIZE, &copy.path().join("b").display().to_string(), &secret);
+    let (copied, data) = (copy.path().join("b").display().to_string(), copy.path().join("data"));
+    let mut dev = std::process::Command::new(messenger_tests::cluster::binary::messenger());
+    let rejected = dev.args(["dev", "--restore", &copied, "--key-file", &public, "--data"]).arg(&data).output();
+    assert_eq!((rejected.expect("the command runs").status.code(), data.exists()), (Some(2), false));
+    let restored = Cluster::restored_encrypted(SIZE, &copied, &secret);
     let ann = restored.device(1, "ann", "phone");
     assert_eq!(ids(&ann.history(&thread).await), [first, second]);
     assert_eq!(download(&ann, &early).await.expect("the file is restored"), "in the first backup");

@@ -94,6 +94,10 @@ fn origin(text: &str) -> Result<String, ConfigError> {
 /// # Errors
 /// [`CliError`] when the directory can't be used, a node can't start or isn't ready in time.
 pub async fn run(args: DevArgs) -> Result<(), CliError> {
+    // The location may be gone once it has been restored.
+    if let Some(place) = args.restore.as_deref().filter(|_| !args.data.join(RESTORED).exists()) {
+        Box::pin(args.key.open_as_of(place, args.as_of.as_ref())).await?.require_secret_keys()?;
+    }
     let mut interrupts = Interrupts::new()?;
     if !Layout::exists(&args.data) {
         // Keys of a cluster that never began would sign for whoever holds the port.
