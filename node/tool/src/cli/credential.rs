@@ -58,13 +58,21 @@ pub struct CredentialArgs {
     /// File that contains your credential; alternatively, set `MESSENGER_CREDENTIAL` to the credential
     #[arg(long, value_name = "FILE", env = "MESSENGER_CREDENTIAL_FILE")]
     credential_file: Option<PathBuf>,
+    #[arg(skip)]
+    ignores_variable: bool,
 }
 
 impl CredentialArgs {
     /// That in a file.
     #[must_use]
     pub fn in_file(credential_file: Option<PathBuf>) -> Self {
-        Self { credential_file }
+        Self { credential_file, ignores_variable: false }
+    }
+
+    /// The same, except that `MESSENGER_CREDENTIAL` has no effect.
+    #[must_use]
+    pub fn ignoring_variable(self) -> Self {
+        Self { ignores_variable: true, ..self }
     }
 
     /// What stands in `Authorization`, if there is a credential.
@@ -72,7 +80,7 @@ impl CredentialArgs {
     /// # Errors
     /// [`CliError::Token`] when it can't be read.
     pub fn authorization(&self) -> Result<Option<HeaderValue>, CliError> {
-        match (&self.credential_file, variables::value(VARIABLE)) {
+        match (&self.credential_file, variables::value(VARIABLE).filter(|_| !self.ignores_variable)) {
             (Some(path), _) => read(path).map(Some),
             (None, Some(credential)) => bearer(&credential, VARIABLE).map(Some),
             (None, None) => Ok(None),
@@ -114,7 +122,7 @@ mod tests {
     fn a_local_cluster_s_credential_is_found_and_shown_to_this_machine_alone() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::create_dir(dir.path().join("keys")).unwrap();
-        let none = CredentialArgs { credential_file: None };
+        let none = CredentialArgs::in_file(None);
         let at = |args: &CredentialArgs, url: &str| args.authorization_at(&url.parse().unwrap(), dir.path()).unwrap();
         assert_eq!(at(&none, "http://127.0.0.1:7601"), None);
         ensure_dev_operator(dir.path()).unwrap();
@@ -124,7 +132,7 @@ mod tests {
         assert_eq!(at(&none, "http://10.0.0.1:7601"), None);
 
         let own = dir.path().join("own");
-        let named = CredentialArgs { credential_file: Some(own.clone()) };
+        let named = CredentialArgs::in_file(Some(own.clone()));
         assert!(matches!(named.authorization(), Err(CliError::Token(why)) if why.contains("own")));
         std::fs::write(&own, "my own\n").unwrap();
         assert_eq!(at(&named, "http://10.0.0.1:7601").unwrap(), "Bearer my own");

@@ -79,6 +79,11 @@ impl AdminArgs {
         })
     }
 
+    /// The same, except that no credential is read from the environment.
+    pub(super) fn ignoring_variables(self) -> Self {
+        Self { credential: self.credential.ignoring_variable(), ..self }
+    }
+
     /// Where a local cluster would keep its data.
     pub(super) fn data(&self) -> &DataArgs {
         &self.data

@@ -10,14 +10,14 @@ use super::exit::CliError;
 use super::operators::AdminArgs;
 use indicatif::ProgressBar;
 use messenger_base::config::{Config, Overrides};
-use messenger_base::variables::UnknownVariable;
+use messenger_base::variables::{self, UnknownVariable};
 use messenger_client::ServerUrl;
 use messenger_gateway::Pages;
 use messenger_node::boot::{self, BootError, Join, Joining, MakeBackup};
 use messenger_proto::version::Versions;
 use nix::sys::stat::{Mode, umask};
 use std::os::unix::process::CommandExt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Run one node; SIGTERM drains and stops it
@@ -58,15 +58,19 @@ pub struct ServeArgs {
     rehearse_next_version: bool,
     #[command(flatten)]
     credential: CredentialArgs,
-    #[command(flatten)]
-    trust: TrustArgs,
+    /// For HTTPS to other nodes' admin listeners, trust the CA certificates in this PEM file instead of `tls.peer.ca`;
+    /// `MESSENGER_CA` does the same, but only for --join
+    #[arg(long, value_name = "FILE")]
+    ca: Option<PathBuf>,
     #[command(flatten)]
     overrides: Overrides,
 }
 
 /// Whom to ask. Who has authorities vouch for nodes has them vouch for operators' listeners too, if nothing else is said.
 fn joining(args: &ServeArgs, config: &Config) -> Joining {
-    let (admins, trust, credential) = (args.join.clone(), args.trust.clone(), args.credential.clone());
+    let inherited = variables::value("MESSENGER_CA");
+    let trust = TrustArgs::default().or(args.ca.as_deref()).or(inherited.as_deref().map(Path::new));
+    let (admins, credential) = (args.join.clone(), args.credential.clone());
     let authorities = config.tls.peer.as_ref().map(|files| files.ca.clone());
     Box::new(move || {
         let unusable = |error: CliError| BootError::Config(error.to_string());
@@ -76,15 +80,18 @@ fn joining(args: &ServeArgs, config: &Config) -> Joining {
     })
 }
 
-/// How the node backs its cluster up: as `messenger backup create` does, through nodes' listeners for operators.
+/// How the node backs its cluster up: as `messenger backup create` does, through nodes' listeners for operators. The
+/// variables of operator commands have no effect, because an inherited one may belong to another cluster.
 fn backing_up(args: &ServeArgs, config: &Config) -> MakeBackup {
-    let (trust, operator) = (args.trust.clone(), config.backup.as_ref().and_then(|backup| backup.operator.clone()));
+    let trust = TrustArgs::default().or(args.ca.as_deref());
+    let operator = config.backup.as_ref().and_then(|backup| backup.operator.clone());
     let (data, authorities) = (config.node.data_dir.clone(), config.tls.peer.as_ref().map(|files| files.ca.clone()));
     let scheme = if config.tls.admin.is_some() { "https" } else { "http" };
     let options = CreateOptions { full: false, files: config.backup.as_ref().is_some_and(|backup| backup.files) };
     Box::new(move |store, listeners, stop| {
         let trust = trust.clone().or(authorities.as_deref());
-        let admin = AdminArgs::of_node(scheme, &listeners, trust, operator.clone(), data.clone());
+        let admin = AdminArgs::of_node(scheme, &listeners, trust, operator.clone(), data.clone())
+            .map(AdminArgs::ignoring_variables);
         Box::pin(async move {
             let stop = async { CliError::Failed(stop.await) };
             let made = async { create(&store, &admin?, options, |_| ProgressBar::hidden(), stop).await };
