@@ -12,13 +12,23 @@ use std::path::Path;
 
 const SIZE: Size = Size { nodes: 1, shards: 2 };
 
-/// Copies the objects of a bucket into a directory.
-fn export(store: &S3, directory: &Path) {
+/// Copies the objects of a bucket into a directory, and returns the backup location there.
+fn export(store: &S3, directory: &Path) -> String {
     for (name, (content, _)) in &store.contents().objects {
         let file = directory.join(name);
         fs::create_dir_all(file.parent().expect("it has a folder")).expect("the directory is writable");
         fs::write(file, content).expect("the directory is writable");
     }
+    directory.join("b").display().to_string()
+}
+
+fn assert_dev_rejects(place: &str, key_file: &str) {
+    let directory = tempfile::tempdir().expect("a temporary directory");
+    let data = directory.path().join("data");
+    let mut dev = std::process::Command::new(messenger_tests::cluster::binary::messenger());
+    dev.args(["dev", "--restore", place, "--key-file", key_file, "--data"]).arg(&data);
+    let output = dev.output().expect("the command runs");
+    assert_eq!((output.status.code(), data.exists()), (Some(2), false), "{output:?}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -89,11 +99,8 @@ async fn protected_backups_survive_a_key_change_and_are_pruned_elsewhere() {
     assert_eq!((&pruned["backups"][0], &pruned["warnings"]), (&listed["backups"][0]["backup_id"], &json!([])));
     assert_eq!(parsed(&as_host(&["verify"]))["needed_keys"][0], backup["key"]);
     let copy = tempfile::tempdir().expect("a temporary directory");
-    export(&store, copy.path());
-    let (copied, data) = (copy.path().join("b").display().to_string(), copy.path().join("data"));
-    let mut dev = std::process::Command::new(messenger_tests::cluster::binary::messenger());
-    let rejected = dev.args(["dev", "--restore", &copied, "--key-file", &public, "--data"]).arg(&data).output();
-    assert_eq!((rejected.expect("the command runs").status.code(), data.exists()), (Some(2), false));
+    let copied = export(&store, copy.path());
+    assert_dev_rejects(&copied, &public);
     let restored = Cluster::restored_encrypted(SIZE, &copied, &secret);
     let ann = restored.device(1, "ann", "phone");
     assert_eq!(ids(&ann.history(&thread).await), [first, second]);
