@@ -11,6 +11,7 @@ mod create;
 mod delete;
 mod fetch;
 mod key;
+mod list;
 mod moment;
 pub mod recover;
 pub mod restore;
@@ -28,9 +29,8 @@ pub(super) use key::KeyArgs;
 use super::operators::AdminArgs;
 use super::{CliError, Output, terminal};
 use clap::{Args, Subcommand};
-use messenger_backup::log::History;
 use messenger_backup::manifest::Manifest;
-use messenger_backup::{BackupStore, BackupStoreError, PrunePolicy, Restorer, fresh_id, prune};
+use messenger_backup::{BackupStore, BackupStoreError, PROTECTED_DAYS, PrunePolicy, Restorer, fresh_id, prune};
 use messenger_base::api::time::Rfc3339;
 use messenger_proto::ids::{BackupId, Millis};
 use nix::sys::stat::{Mode, umask};
@@ -52,7 +52,10 @@ secret and message metadata (who writes to whom), so encrypt it with --key-file 
 const LIST_EXAMPLES: &str = "\
 Examples:
   messenger backup list /var/backups/messenger
-  messenger backup list s3://bucket/messenger --output json";
+  messenger backup list s3://bucket/messenger --output json
+
+A backup whose manifest cannot be read is listed as (damaged), or as (locked) if its key is missing. The command then
+exits with status 6 or 2, respectively.";
 
 const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify /var/backups/messenger
@@ -60,8 +63,8 @@ const VERIFY_EXAMPLES: &str = "Examples:
   messenger backup verify /var/backups/messenger --media s3://chat-files/prod
 
 Reads all backups with their files and logs, and lists damaged or missing data. It needs the secret keys, and
-reports which of them are still needed. Exits with status 6 on damage, and with status 14 if a backup refers to a file
-that has no copy in the location.";
+reports which of them are still needed. Exits with status 6 on damage, with status 2 if it skipped data whose secret
+key is missing, and with status 14 if a backup refers to a file that has no copy in the location.";
 
 const PRUNE_EXAMPLES: &str = "Examples:
   messenger backup prune /var/backups/messenger --keep 14 --dry-run
@@ -69,7 +72,11 @@ const PRUNE_EXAMPLES: &str = "Examples:
 
 Also deletes files that only the deleted backups included, the log before the oldest remaining backup, and data left
 by interrupted backups. Older backups are kept until a later one is verified to have all of its messages. Needs the
-secret keys of all backups. Fails while a backup is in progress.";
+secret keys of all backups. Fails while a backup is in progress.
+
+If any backup was made with only a public key, a compromised node could add forged ones. The command then also keeps
+all backups that the location received in the last 14 days, or --keep-days, and the last one before them. With
+--keep-days 0, only --keep applies.";
 
 /// Create, list, verify and prune backups
 #[derive(Debug, Args)]
@@ -190,7 +197,7 @@ struct PruneArgs {
     /// Number of backups to keep for each cluster
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     keep: u32,
-    /// Also keep all backups from the last DAYS days
+    /// Also keep all backups from the last DAYS days [default: 14 if backups are made with a public key, otherwise 0]
     #[arg(long, value_name = "DAYS")]
     keep_days: Option<u16>,
     /// Show what would be deleted, and change nothing
@@ -219,7 +226,7 @@ pub async fn run(args: BackupArgs) -> Result<(), CliError> {
     umask(Mode::from_bits_truncate(0o077));
     match args.command {
         BackupCommand::Create(args) => make(&args).await,
-        BackupCommand::List(args) => list(&args).await,
+        BackupCommand::List(args) => list::run(&args).await,
         BackupCommand::Verify(args) => verify::run(&args).await,
         BackupCommand::Audit(args) => audit::run(&args).await,
         BackupCommand::Prune(args) => let_go(&args).await,
@@ -300,51 +307,27 @@ pub(super) async fn copy_files_back(
     result
 }
 
-async fn list(args: &ListArgs) -> Result<(), CliError> {
-    let store = args.place.open().await?;
-    let mut rows = Vec::new();
-    let backups = store.backups().await?;
-    if backups.is_empty() && args.place.output == Output::Text {
-        eprintln!("no backup found in {store}");
-    }
-    for backup in backups {
-        match store.manifest(backup).await {
-            Ok(manifest) if args.place.output == Output::Text => outln!("{}", line(&manifest)),
-            Ok(manifest) => rows.push(row(&manifest)),
-            // The others may be good.
-            Err(error) => eprintln!("messenger: {error}"),
-        }
-    }
-    let mut windows = Vec::new();
-    for history in History::read_all(&store).await? {
-        let cluster = history.origin().cluster.to_string();
-        if history.has_damaged_progress() {
-            eprintln!(
-                "warning: the log of cluster {cluster} has a damaged index, so restorable times may be missing here; \
-                 `messenger restore` does not need that index"
-            );
-        }
-        for window in history.windows() {
-            if args.place.output == Output::Text {
-                outln!("restorable with --at: {window}  cluster {cluster}");
-            }
-            windows.push(json!({ "cluster_id": cluster, "from": Rfc3339(window.from), "to": Rfc3339(window.to) }));
-        }
-    }
-    if args.place.output == Output::Json {
-        outln!("{}", json!({ "backups": rows, "windows": windows }));
-    }
-    Ok(())
-}
-
 async fn let_go(args: &PruneArgs) -> Result<(), CliError> {
     let store = args.place.writable()?.open().await?;
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
     let since = args.keep_days.map(|days| Millis((now as u64).saturating_sub(u64::from(days) * 86_400_000)));
-    let policy = PrunePolicy { keep: args.keep as usize, since, only: None, is_dry_run: args.dry_run };
+    let policy = PrunePolicy {
+        keep: args.keep as usize,
+        since,
+        only: None,
+        trusts_recent: args.keep_days == Some(0),
+        is_dry_run: args.dry_run,
+    };
     let pruned = prune(&store, policy, fresh_id(Millis(now as u64))).await?;
     for warning in &pruned.warnings {
         eprintln!("warning: {warning}");
+    }
+    if pruned.protected > 0 && args.keep_days.is_none() {
+        eprintln!(
+            "note: kept {} backups in addition to --keep, because a backup that is made with a public key replaces no \
+             other for {PROTECTED_DAYS} days; --keep-days changes that period",
+            pruned.protected
+        );
     }
     let backups: Vec<String> = pruned.backups.iter().map(ToString::to_string).collect();
     match args.place.output {

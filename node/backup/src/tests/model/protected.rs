@@ -229,3 +229,67 @@ fn forged_manifests_do_not_displace_real_backups() {
         assert!(prune_since(None).await.unwrap_err().to_string().contains("the manifest of another backup"));
     });
 }
+
+#[test]
+fn backups_that_a_public_key_made_displace_none_until_the_location_has_had_them_for_the_whole_period() {
+    simulate(async {
+        let key = BackupKey::generate();
+        let world = protected(&key, false).await;
+        world.process.advance(HOUR);
+        let (real, host) = (back_up(&world).await, on_pruning_host(&world, &key));
+        let prune_with = async |policy: PrunePolicy| prune(&host, policy, fresh_id(world.live.now())).await.unwrap();
+        let pruned = prune_with(PrunePolicy::default()).await;
+        assert_eq!((pruned.backups.len(), pruned.protected), (0, 1));
+
+        // Both real backups are older than the period. The forged ones do not admit to a public key.
+        let now = world.process.advance(20 * 24 * HOUR).0;
+        for time in [real.made_at.0.0 + HOUR, now - HOUR, now, now + 48 * HOUR] {
+            let forged = Manifest { backup_id: fresh_id(Millis(time)), made_at: Rfc3339(Millis(time)), ..real.clone() };
+            let sealed = crate::manifest::seal(&forged).unwrap();
+            world.store.put(&BackupStore::manifest_place(forged.backup_id), sealed.into()).await.unwrap();
+        }
+        world.process.advance(13 * 24 * HOUR);
+        assert_eq!(prune_with(PrunePolicy::default()).await.backups.len(), 1);
+        assert_eq!(host.backups().await.unwrap()[0], real.backup_id);
+        assert!(crate::tests::verify(&host, real.backup_id).await.is_intact());
+
+        let dry_run = PrunePolicy { is_dry_run: true, ..PrunePolicy::default() };
+        for (policy, count) in [
+            (PrunePolicy { since: Some(Millis(now - 24 * HOUR)), ..dry_run }, 0),
+            (PrunePolicy { since: Some(Millis(now + 24 * HOUR)), ..dry_run }, 3),
+            (PrunePolicy { trusts_recent: true, ..dry_run }, 3),
+        ] {
+            assert_eq!(prune_with(policy).await.backups.len(), count, "{policy:?}");
+        }
+    });
+}
+
+#[test]
+fn verification_names_what_needs_a_missing_key_and_checks_the_rest() {
+    simulate(async {
+        let (old, new) = (BackupKey::generate(), BackupKey::generate());
+        let mut world = protected(&old, true).await;
+        world.store = on_node(&world, &format!("{new}{old}"));
+        run(&mut world, &[Failover, SendFile(1), Ship, Ship, Wait]).await;
+        let newest = back_up(&world).await.backup_id;
+        let verify = async |keys: &str| {
+            let (store, verification) =
+                (on_pruning_host(&world, keys), Verification { scope: Scope::All, media: None, repairs: false });
+            let found = Box::pin(verification.run(&store)).await.unwrap();
+            assert!(!found.is_intact() && found.damage().next().is_none() && found.backups.len() == 1, "{found:?}");
+            found
+        };
+        let with_old = verify(&old).await;
+        for name in ["/segments/".to_owned(), newest.to_string()] {
+            assert!(with_old.locked.iter().any(|line| line.contains(&name)), "{name}: {with_old:?}");
+        }
+        let oldest = with_old.backups[0].backup_id.to_string();
+        for keys in [new.clone(), format!("{new}{}", BackupKey::parse(&old).unwrap().public_text())] {
+            let found = verify(&keys).await;
+            assert!(
+                found.backups[0].backup_id == newest && found.locked.iter().any(|it| it.contains(&oldest)),
+                "{found:?}"
+            );
+        }
+    });
+}
