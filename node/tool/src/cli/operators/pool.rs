@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// How long a request is retried.
 const PATIENCE: Duration = Duration::from_mins(2);
-/// The deadline of one attempt.
+/// The default deadline of one attempt.
 const ATTEMPT_WITHIN: Duration = Duration::from_mins(2);
 /// The pause after every listener has failed.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -35,7 +35,7 @@ struct Listener {
 }
 
 impl Listener {
-    async fn exchange(&self, call: &Call) -> Result<Answer, CliError> {
+    async fn exchange(&self, call: &Call, within: Duration) -> Result<Answer, CliError> {
         let mut call = call.clone();
         call.headers.extend(self.template.headers.iter().cloned());
         let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();
@@ -43,7 +43,7 @@ impl Listener {
             Some(connection) => connection,
             None => Connection::open(&self.url, LIMIT).await.map_err(|error| silent(&self.url, &error))?,
         };
-        let answer = timeout(ATTEMPT_WITHIN, connection.exchange(&call)).await;
+        let answer = timeout(within, connection.exchange(&call)).await;
         let answer = answer.map_err(|error| silent(&self.url, &error))?.map_err(|error| silent(&self.url, &error))?;
         self.idle.lock().unwrap_or_else(PoisonError::into_inner).push(connection);
         Ok(answer)
@@ -55,6 +55,7 @@ pub struct AdminPool {
     listeners: Vec<Listener>,
     /// The index of the listener that responded last.
     preferred: AtomicUsize,
+    attempt_within: Duration,
 }
 
 /// Pauses between two attempts of a request that began at `started`. If that was a while ago, first explains the wait, once per
@@ -87,24 +88,24 @@ impl AdminPool {
     /// [`CliError`] if the credential or the CA certificates cannot be read.
     pub async fn new(admin: &AdminArgs) -> Result<Self, CliError> {
         let admin = admin.with_all_nodes().await;
-        Self::at(&admin, &admin.admin)
+        Self::at(&admin, &admin.admin, ATTEMPT_WITHIN)
     }
 
-    /// Uses only the given listeners.
+    /// Uses only the given listeners, for short requests: one that gets no response within a few seconds is sent again.
     ///
     /// # Errors
     /// As [`AdminPool::new`].
     pub fn of_given(admin: &AdminArgs) -> Result<Self, CliError> {
-        Self::at(admin, &admin.urls()?)
+        Self::at(admin, &admin.urls()?, LIMIT)
     }
 
-    fn at(admin: &AdminArgs, urls: &[ServerUrl]) -> Result<Self, CliError> {
+    fn at(admin: &AdminArgs, urls: &[ServerUrl], attempt_within: Duration) -> Result<Self, CliError> {
         let mut listeners = Vec::new();
         for url in urls {
             let (url, template) = admin.to(url, &Call::new(Method::GET, "/"))?;
             listeners.push(Listener { url, template, idle: Mutex::default() });
         }
-        Ok(Self { listeners, preferred: AtomicUsize::new(0) })
+        Ok(Self { listeners, preferred: AtomicUsize::new(0), attempt_within })
     }
 
     /// Returns the body of the response, or `None` if the requested resource does not exist.
@@ -117,7 +118,7 @@ impl AdminPool {
             let (first, mut transient, mut lacking) = (self.preferred.load(Ordering::Relaxed), None, None);
             for index in (first..self.listeners.len()).chain(0..first) {
                 let listener = &self.listeners[index];
-                let error = match listener.exchange(call).await {
+                let error = match listener.exchange(call, self.attempt_within).await {
                     Ok(answer) if answer.is_success() => {
                         self.preferred.store(index, Ordering::Relaxed);
                         return Ok(Some(answer.body));
