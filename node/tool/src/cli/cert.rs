@@ -34,9 +34,19 @@ pub struct TrustArgs {
     /// For HTTPS, trust the CA certificates in this PEM file instead of the system's
     #[arg(long = "ca", value_name = "FILE", env = "MESSENGER_CA")]
     ca: Option<PathBuf>,
+    #[arg(skip)]
+    additional: Vec<u8>,
 }
 
 impl TrustArgs {
+    /// Also trusts the CA certificates in `path`. A file that is unreadable or invalid is ignored.
+    #[must_use]
+    pub fn adding(self, path: Option<&Path>) -> Self {
+        let pem = path.and_then(|path| files::bytes(path).ok()).filter(|pem| Trust::only(pem).is_ok());
+        let Some(additional) = pem else { return self };
+        Self { additional, ..self.or(path) }
+    }
+
     /// Whom.
     ///
     /// # Errors
@@ -48,7 +58,7 @@ impl TrustArgs {
     /// The same with the authorities of another file, if none are named.
     #[must_use]
     pub fn or(self, other: Option<&Path>) -> Self {
-        Self { ca: self.ca.or_else(|| other.map(Path::to_owned)) }
+        Self { ca: self.ca.or_else(|| other.map(Path::to_owned)), additional: self.additional }
     }
 
     /// Whom; those of `other` if none are named.
@@ -58,6 +68,7 @@ impl TrustArgs {
     pub fn trust_or(&self, other: Option<&Path>) -> Result<Trust, CliError> {
         let Some(path) = self.ca.as_deref().or(other) else { return Ok(Trust::default()) };
         let pem = files::bytes(path).map_err(|error| CliError::Usage(error.to_string()))?;
+        let pem = [pem.as_slice(), self.additional.as_slice()].join(&b'\n');
         Trust::only(&pem).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
     }
 }
@@ -166,6 +177,19 @@ mod tests {
     use messenger_base::config::CertifiedFiles;
     use messenger_base::tls::Fresh;
     use std::os::unix::fs::PermissionsExt;
+
+    #[test]
+    fn an_additional_ca_does_not_replace_the_configured_one() {
+        let dir = tempfile::tempdir().unwrap();
+        authority(&CaArgs { dir: dir.path().join("tls"), name: "test".into(), days: 2 }).unwrap();
+        let (valid, missing) = (dir.path().join("tls/ca.pem"), dir.path().join("missing"));
+        let alone = TrustArgs::default().adding(Some(valid.as_path()));
+        assert_eq!(alone.ca.as_ref(), Some(&valid));
+        alone.trust().unwrap();
+        let both = TrustArgs::default().or(Some(missing.as_path())).adding(Some(valid.as_path()));
+        assert_eq!((both.ca.as_ref(), both.additional.is_empty()), (Some(&missing), false));
+        assert_eq!(TrustArgs::default().adding(Some(missing.as_path())).ca, None);
+    }
 
     #[test]
     fn an_authority_is_made_once_and_certificates_as_often_as_wanted() {

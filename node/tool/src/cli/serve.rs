@@ -59,7 +59,7 @@ pub struct ServeArgs {
     #[command(flatten)]
     credential: CredentialArgs,
     /// For HTTPS to other nodes' admin listeners, trust the CA certificates in this PEM file instead of `tls.peer.ca`;
-    /// `MESSENGER_CA` does the same, but only for --join
+    /// `MESSENGER_CA` does the same for --join, and adds to `tls.peer.ca` for scheduled backups
     #[arg(long, value_name = "FILE")]
     ca: Option<PathBuf>,
     #[command(flatten)]
@@ -80,16 +80,17 @@ fn joining(args: &ServeArgs, config: &Config) -> Joining {
     })
 }
 
-/// How the node backs its cluster up: as `messenger backup create` does, through nodes' listeners for operators. The
-/// variables of operator commands have no effect, because an inherited one may belong to another cluster.
+/// How the node backs its cluster up: as `messenger backup create` does, through nodes' listeners for operators. An
+/// inherited variable may belong to another cluster, so none replaces the configured CA or supplies the credential.
 fn backing_up(args: &ServeArgs, config: &Config) -> MakeBackup {
     let trust = TrustArgs::default().or(args.ca.as_deref());
+    let inherited = variables::value("MESSENGER_CA").filter(|_| args.ca.is_none()).map(PathBuf::from);
     let operator = config.backup.as_ref().and_then(|backup| backup.operator.clone());
     let (data, authorities) = (config.node.data_dir.clone(), config.tls.peer.as_ref().map(|files| files.ca.clone()));
     let scheme = if config.tls.admin.is_some() { "https" } else { "http" };
     let options = CreateOptions { full: false, files: config.backup.as_ref().is_some_and(|backup| backup.files) };
     Box::new(move |store, listeners, stop| {
-        let trust = trust.clone().or(authorities.as_deref());
+        let trust = trust.clone().or(authorities.as_deref()).adding(inherited.as_deref());
         let admin = AdminArgs::of_node(scheme, &listeners, trust, operator.clone(), data.clone())
             .map(AdminArgs::ignoring_variables);
         Box::pin(async move {
