@@ -15,6 +15,7 @@ import re
 import shutil
 import ssl
 import subprocess
+import sys
 import time
 import urllib.parse
 import uuid
@@ -240,11 +241,18 @@ class Scenario:
 
 
 def measure(binary: str, baseline: str | None, directory: pathlib.Path, port: int, settings: dict[str, Any]) -> dict[str, Any]:
+    result: dict[str, Any] = {}
+
+    def record(figures: dict[str, Any]) -> None:
+        """Prints the figures at once, because the run is long and a later step can fail."""
+        result.update(figures)
+        print(f"bench:   {json.dumps(figures)}", file=sys.stderr, flush=True)
+
     with bench_s3.bucket(directory / "s3", port + 300) as bucket:
         operator = {"MESSENGER_HOME": str(directory / "primary"), "MESSENGER_ADMIN": f"http://127.0.0.1:{port + 200}"}
         scenario = Scenario(directory, bucket, Site(binary, port, bucket.environment | operator), settings)
         with scenario.start() as started:
-            result: dict[str, Any] = {"messages": scenario.fill(started)}
+            record({"messages": scenario.fill(started)})
         for path in directory.glob("primary/node-*/node.toml"):
             path.write_text(f'{path.read_text()}\n[backup]\nplace = "{bucket.place}"\ncontinuous = true\noperator = "../keys/operator"\n')
         with scenario.start() as started:
@@ -252,14 +260,17 @@ def measure(binary: str, baseline: str | None, directory: pathlib.Path, port: in
             # A restore usually has some log to replay.
             scenario.primary.run(*scenario.load(started, min(10, settings["seconds"])))
             scenario.wait_until_restorable()
-        result |= scenario.copy() | {"restore_s": scenario.restore(binary)}
+        record(scenario.copy())
+        record({"restore_s": scenario.restore(binary)})
         if baseline:
             try:
-                result["baseline_s"] = scenario.restore(baseline)
+                record({"baseline_s": scenario.restore(baseline)})
             except BenchError as error:
                 # An earlier release cannot read a later data version.
-                result["baseline_error"] = str(error)
+                record({"baseline_error": str(error)})
         with scenario.start() as started:
-            result["thread_s"] = scenario.restore_thread()
+            record({"thread_s": scenario.restore_thread()})
             with scenario.prepared(binary, "--standby") as standby:
-                return result | scenario.follow(started, standby) | scenario.switch_over(started, standby)
+                record(scenario.follow(started, standby))
+                record(scenario.switch_over(started, standby))
+    return result
