@@ -361,15 +361,16 @@ def split(results: Any) -> str:
 
 def standby(results: Any) -> str:
     of = results["standby"]
-    lags, share = sorted(of["lags"]), of["copy_s"] / of["restore_s"]
+    copy_rate, restore_rate = of["bytes"] / of["copy_s"], of["restored_bytes"] / of["restore_s"]
+    lags, share = sorted(of["lags"]), restore_rate / copy_rate
     median, worst = (lags[math.ceil(part * len(lags)) - 1] for part in (0.5, 0.99))
     rows: list[tuple[str, str, object]] = [
-        (f"Copying the backup location, {size(of['bytes'])}", "", f"{of['copy_s']:,.1f} s"),
-        ("Full restore", "", f"{of['restore_s']:,.1f} s, {size(of['bytes'] / of['restore_s'])}/s"),
+        (f"Copying the backup location, {size(of['bytes'])}", "", f"{of['copy_s']:,.1f} s, {size(copy_rate)}/s"),
+        (f"Full restore, {size(of['restored_bytes'])} of rows", "", f"{of['restore_s']:,.1f} s, {size(restore_rate)}/s"),
         ("Its rate, against copying", "0.50", verdict(f"{share:.2f}", share >= 0.5)),
     ]
     if "baseline_s" in of:
-        rows.append(("The same with the baseline", "", f"{of['copy_s'] / of['baseline_s']:.2f}, in {of['baseline_s']:,.1f} s"))
+        rows.append(("The same with the baseline", "", f"{of['restored_bytes'] / of['baseline_s'] / copy_rate:.2f}, in {of['baseline_s']:,.1f} s"))
     rows += [
         ("Standby's lag, p50", "", f"{median:.1f} s"),
         ("Standby's lag, p99", "15 s", verdict(f"{worst:.1f} s", worst <= 15)),

@@ -174,9 +174,10 @@ class Scenario:
         downloads = "".join(f'url = "{url}/{key}"\noutput = "{target}/{at}"\n' for at, key in enumerate(keys))
         curl(downloads, "--create-dirs", "--parallel", "--parallel-immediate", "--parallel-max", str(COPIES_AT_ONCE))
         os.sync()
-        result = {"copy_s": time.monotonic() - began, "bytes": sum(path.stat().st_size for path in target.iterdir())}
+        seconds, sizes = time.monotonic() - began, {key: (target / str(at)).stat().st_size for at, key in enumerate(keys)}
         shutil.rmtree(target)
-        return result
+        # A restore reads neither the audit log nor the log that precedes the backup.
+        return {"copy_s": seconds, "bytes": sum(sizes.values()), "restored_bytes": sum(size for key, size in sizes.items() if "/chunks/" in key)}
 
     def restore(self, binary: str) -> float:
         # With another location for its own backups, the restored cluster does not take over that of the primary.
