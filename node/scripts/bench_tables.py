@@ -379,7 +379,8 @@ def standby(results: Any) -> str:
         ("Messages lost in the switchover", "0", verdict(f"{of['lost']:,} of {of['accepted']:,}", of["lost"] == 0)),
         ("`restore-threads` for one thread", "", f"{of['thread_s']:.1f} s"),
     ]
-    load = f"The primary held {of['messages']:,} messages and received {of['settings']['rate']:,} a second. {problems([of['load']])}"
+    load = f"The primary held {of['messages']:,} messages and received {of['settings']['rate']:,} a second, "
+    load += f"with a p95 of {ms(of['load']['send']['p95_ms'])} per send.\n{problems([of['load']])}"
     failure = f"\nThe baseline could not restore the backup: {of['baseline_error']}" if "baseline_error" in of else ""
     return f"{against_targets({'Result': rows})}\n\n{load}{failure}"
 
