@@ -247,6 +247,30 @@ mod tests {
     use messenger_raft::types::RunProgress;
     use messenger_storage::timeline_records::RunRecord;
 
+    fn standby_of(primary: &ClusterState) -> StandbyState {
+        StandbyState {
+            cluster: primary.cluster,
+            incarnation: primary.incarnation,
+            timeline: primary.timeline().id,
+            base_began_at: Millis(10),
+            base_ended_at: Millis(20),
+            progress: StandbyProgress::default(),
+            is_promoted: false,
+        }
+    }
+
+    #[tokio::test]
+    async fn an_empty_location_is_not_taken_for_a_stopped_primary() {
+        let directory = tempfile::tempdir().unwrap();
+        let config: BackupConfig = serde_json::from_value(serde_json::json!({ "place": directory.path() })).unwrap();
+        let (locations, primary) = (Location::configured(None, Some(&config)), messenger_fixtures::cluster_state());
+        let (record, standby) = (ClusterState { cluster: ClusterId([2; 16]), ..primary.clone() }, standby_of(&primary));
+        let observe = || crate::log::observe_primary(&locations, (&record, &standby), Millis(200));
+        assert!(observe().await.unwrap_err().to_string().contains("no record of the primary"));
+        backup_store(&locations).await.unwrap().timeline_records().set_owner(&primary).await.unwrap();
+        assert!(!observe().await.unwrap().is_running);
+    }
+
     #[tokio::test]
     async fn only_a_promoted_standby_fences_a_running_cluster_without_force() {
         let directory = tempfile::tempdir().unwrap();
@@ -269,15 +293,7 @@ mod tests {
         assert_eq!(locations[0].take_over(&new, now, false).await.unwrap(), Takeover::InUse);
         assert!(!records.owner(&old).await.unwrap().unwrap().supersedes(&old));
 
-        new.history.get_or_insert_default().standby = Some(StandbyState {
-            cluster: old.cluster,
-            incarnation: old.incarnation,
-            timeline: old.timeline().id,
-            base_began_at: Millis(10),
-            base_ended_at: Millis(20),
-            progress: StandbyProgress::default(),
-            is_promoted: true,
-        });
+        new.history.get_or_insert_default().standby = Some(StandbyState { is_promoted: true, ..standby_of(&old) });
         assert_eq!(locations[0].take_over(&new, now, false).await.unwrap(), Takeover::Done);
         assert!(records.owner(&old).await.unwrap().unwrap().supersedes(&old));
     }

@@ -66,6 +66,8 @@ pub struct Verified {
     pub pending_files: u64,
     /// Whether the newest backup or the log that follows it is damaged.
     pub is_newest_damaged: bool,
+    /// The newest backup, if its manifest is damaged. It is then not among `backups`.
+    pub unreadable_newest: Option<BackupId>,
     /// Whether any backup is followed by a log.
     pub has_log: bool,
     /// The number of files that the newest backup references.
@@ -165,7 +167,8 @@ impl Verification<'_> {
             }
         }
         found.backups = backups;
-        found.is_newest_damaged |= unreadable.iter().any(|(id, _)| Some(*id) > newest);
+        found.unreadable_newest = unreadable.iter().map(|(id, _)| *id).max().filter(|id| Some(*id) > newest);
+        found.is_newest_damaged |= found.unreadable_newest.is_some();
         found.faults.extend(unreadable.into_iter().map(|(_, why)| why));
         for lines in [&mut found.faults, &mut found.damaged_files, &mut found.log_faults, &mut found.locked] {
             lines.sort_unstable();

@@ -32,6 +32,13 @@ fn unreadable(error: &object_store::Error) -> BackupStoreError {
     BackupStoreError::Unusable(format!("cannot read the timeline records of the backup location: {error}"))
 }
 
+fn unused(store: &BackupStore) -> BackupStoreError {
+    BackupStoreError::Unusable(format!(
+        "{store} has no record of the primary: check that it is mounted, and that backup.place and backup.key_file are the \
+         primary's location and secret key"
+    ))
+}
+
 /// Drops the pending parts of a node that has shipped nothing for a long time before `cut`.
 fn expire_pending(node: &mut Progress, cut: Millis) {
     if node.shards.values().flatten().all(|span| span.through.saturating_add(AWAITED_MS) <= cut.0) {
@@ -77,9 +84,7 @@ pub(super) async fn read_current(
             owner.timeline, owner.cause
         ))),
         Some(_) => polled.read(store, standby).await,
-        None => Err(BackupStoreError::Unusable(format!(
-            "the primary does not use {store}: set backup.place and backup.key_file to its location and secret key"
-        ))),
+        None => Err(unused(store)),
     }
 }
 
@@ -123,7 +128,7 @@ pub struct PrimaryState {
 /// Reads the state of a standby's primary.
 ///
 /// # Errors
-/// [`BackupStoreError`] if the location cannot be read within a few seconds.
+/// [`BackupStoreError`] if the location cannot be read within a few seconds, or has no record of the primary.
 pub async fn observe_primary(
     locations: &[Location],
     (record, standby): (&ClusterState, &StandbyState),
@@ -131,6 +136,10 @@ pub async fn observe_primary(
 ) -> Result<PrimaryState, BackupStoreError> {
     within(RESPOND_WITHIN, async {
         let store = backup_store(locations).await?;
+        // An empty location, such as an unmounted directory, would otherwise look as if the primary had stopped.
+        if store.timeline_records().owner(record).await.map_err(|error| unreadable(&error))?.is_none() {
+            return Err(unused(&store));
+        }
         let runs = store.timeline_records().other_runs(record).await.map_err(|error| unreadable(&error))?;
         let (_, shipped) = followed(&mut Records::read(&store, origin(standby), None).await?, standby);
         let newest = |shard: u32| shipped.spans(shard).last().map_or(0, |span| span.last);

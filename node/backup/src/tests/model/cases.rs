@@ -7,7 +7,7 @@ use super::steps::Store::{Backups, Media};
 use super::world::World;
 use super::{run, simulate};
 use crate::log::{History, SavedPlan, marked_damaged, replay};
-use crate::{PrunePolicy, Target, fresh_id, prune};
+use crate::{PrunePolicy, Scope, Target, Verification, fresh_id, prune};
 use messenger_proto::ids::{NodeId, RunId};
 use messenger_proto::meta::Run;
 use messenger_raft::types::RunProgress;
@@ -120,6 +120,16 @@ fn the_scrubber_rebuilds_a_segment_from_any_kind_of_copy() {
             assert_eq!((repaired, world.live.contents().lost_messages), (1, 0), "{source}");
         });
     }
+}
+
+#[test]
+fn verification_names_the_newest_backup_if_its_manifest_is_damaged() {
+    simulate(async {
+        let world = after(&[BACKUP, Wait, BACKUP, Damage(Backups, "backups/", 0, Empty)]).await;
+        let found = Verification { scope: Scope::All, media: None, repairs: false }.run(&world.store).await.unwrap();
+        let newest = world.store.backups().await.unwrap().into_iter().max().unwrap();
+        assert_eq!((found.backups.len(), found.unreadable_newest), (1, Some(newest)));
+    });
 }
 
 #[test]

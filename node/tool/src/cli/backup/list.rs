@@ -58,7 +58,7 @@ pub(super) async fn run(args: &ListArgs) -> Result<(), CliError> {
     let unlocked = key::verdict(&locked);
     if damaged > 0 {
         return Err(CliError::CorruptData(format!(
-            "the manifests of {damaged} backups are damaged: repair them, or delete them with `messenger backup delete`"
+            "backups with a damaged manifest: {damaged}. Repair them, or delete them with `messenger backup delete`"
         )));
     }
     unlocked

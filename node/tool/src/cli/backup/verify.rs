@@ -140,5 +140,5 @@ fn verdict(newest: &Manifest, found: &Verified) -> Result<(), CliError> {
     } else {
         return Ok(());
     };
-    Err(CliError::CorruptData(format!("backup {} {problem}", newest.backup_id)))
+    Err(CliError::CorruptData(format!("backup {} {problem}", found.unreadable_newest.unwrap_or(newest.backup_id))))
 }
