@@ -35,7 +35,7 @@ function otherRequests(): string[] {
       /(?:path: |const \w+: &str = |Effect::\w+\(|Verb::Post, |\w\()"(\/(?:admin\/|scim\/v2\/[\w.]|mcp#|slack\/(?:api|respond))[^"?]*)"/g,
     ),
   ]);
-  return [...new Set(paths.map(([, path = ""]) => `${path === "/admin/audit" ? "GET" : "POST"} ${path}`))];
+  return [...new Set(paths.map(([, path = ""]) => `${path.startsWith("/admin/audit") ? "GET" : "POST"} ${path}`))];
 }
 
 test("every route that the server records has a description", () => {
@@ -50,6 +50,8 @@ test.each([
   ["DELETE /v1/admin/users/{user_id}/deactivation", "Activate account"],
   ["DELETE /v1/threads/{thread_id}/bans/{user_id}", "Remove ban"],
   ["POST /admin/nodes/{node_id}/drain", "Drain node"],
+  ["POST /admin/standby/promote", "Activate standby"],
+  ["POST /admin/standby/demote/cancel", "Cancel switchover"],
   ["POST /admin/user-groups/{group_id}", "Change user group"],
   ["OTHER /admin/slack-apps/{app_id}", "Change app"],
   ["PATCH /scim/v2/Users/{user_id}", "Change account"],

@@ -92,6 +92,7 @@ function names(): Record<string, string> {
     "GET /v1/admin/legal-holds/{thread_id}/files/{asset_id}": actions.readPreserved,
     "GET /v1/admin/audit": actions.readAudit,
     "GET /admin/audit": actions.readAudit,
+    "GET /admin/audit/batch": actions.readAudit,
   };
 }
 

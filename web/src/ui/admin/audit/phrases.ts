@@ -46,6 +46,7 @@ const THINGS: Ends<Subject> = {
   scheduled: "scheduled-messages",
   scrub: "scrub",
   shard: "shards,shards/rows",
+  switchover: "standby/demote",
   webhook: "webhooks",
 };
 
@@ -123,6 +124,7 @@ const ACTIONS: Ends<Verb> = {
 const EXCEPTIONS: readonly (readonly [...Phrase, string])[] = [
   ["accept", "app", "oauth/authorize"],
   ["activate", "account", "DELETE deactivation"],
+  ["activate", "standby", "standby/promote"],
   ["add", "groupChannel", "channels/attach"],
   ["cancel", "moves", "shards/cancel"],
   ["cancel", "job", "DELETE tasks"],
@@ -161,10 +163,11 @@ const EXCEPTIONS: readonly (readonly [...Phrase, string])[] = [
   ["send", "message", "v1/incoming-webhooks,messages/batch,private-messages,stream,stream/finish"],
   ["send", "testNotification", "notifications/test"],
   ["start", "passwordReset", "accounts/reset"],
-  ["start", "restore", "POST restore"],
+  ["start", "restore", "POST restore,restore/threads"],
   ["start", "signIn", "auth/oauth/start,passkey/start"],
   ["start", "split", "split"],
   ["activate", "upgrade", "finalize"],
+  ["start", "switchover", "POST standby/demote"],
   ["stop", "message", "stream/stop"],
   ["stop", "session", "DELETE sessions"],
   ["upload", "file", "assets,media,slack/upload"],
